@@ -1,13 +1,16 @@
-/** Exceptions to "claims are rolled back", "partial claims are kept" and "joins tell what is owned". */
+/**
+ * Cases in which the checker relaxes its rules "claims are rolled back", "partial claims are kept" and "joins tell what
+ * is owned".
+ */
 import { exception } from '../Exception';
 import type { EntryOf, Period } from '../History';
 import type { MemberPartition, Ownership } from '../PartitionHistory';
 import { disappearedNode } from './readers';
 
 /**
- * Allows a member to keep owner nodes that it does not read after a failed claim, if it had a fault in that attempt or
- * in the session timeout before. The requests that delete the nodes or read their offsets can fail too, and the next
- * attempt repeats them.
+ * After a failed attempt to claim partitions, allows a member to keep the owner znodes of partitions that it does not
+ * read. The member must have had a fault during that attempt, or up to one session timeout earlier. A fault can also
+ * fail the requests that delete the znodes or read the offsets, and the next attempt sends those requests again.
  * See docs/guide/zookeeper-groups.md#the-five-steps-of-a-rebalance.
  */
 export const claimFailedDuringFault = exception((history, member: string, { fromMs, toMs }: Period) =>
@@ -24,8 +27,8 @@ export const claimedNodeDisappeared = exception(
 );
 
 /**
- * Allows a migrating member to join the coordinator without listing the partitions that it has through ZooKeeper. In
- * the phase `joining`, it still consumes as a member of the ZooKeeper group.
+ * Allows a migrating member's JoinGroup to omit the partitions that the member owns in the ZooKeeper group. In the
+ * migration phase `joining`, the member joins the coordinator, but still consumes as part of the ZooKeeper group.
  * See docs/reference/migrating.md#phases.
  */
 export const joinWhileReadingThroughZookeeper = exception(
@@ -33,10 +36,10 @@ export const joinWhileReadingThroughZookeeper = exception(
 );
 
 /**
- * Allows a JoinGroup to list a partition that its sender had given up, but has claimed again just before, as after a
- * failed listener.
- * Limit of the measurement: the rule judges the ownership from before the request's transit time, which misses the new
- * one.
+ * Allows a JoinGroup to list a partition that the member had given up, if the member claimed the partition again just
+ * before the request. That can happen after a rebalance listener has thrown.
+ * Limit of the measurement: to allow for the request's transit time, the rule looks at what the member owned slightly
+ * earlier, and so misses the new claim.
  */
 export const joinListsPartitionClaimedAgain = exception(
   (_history, { sentMs }: EntryOf<'join request'>, former: Ownership, all: readonly Ownership[]) =>

@@ -1,4 +1,7 @@
-/** Exceptions to "only owners commit", "offsets never go back" and "only processed messages are committed". */
+/**
+ * Cases in which the checker relaxes its rules "only owners commit", "offsets never go back" and "only processed
+ * messages are committed".
+ */
 import { isCommand } from '../../plan/Schedule';
 import { callsFor, type Call } from '../calls';
 import { exception } from '../Exception';
@@ -14,17 +17,18 @@ import {
 import { disappearedNode } from './readers';
 
 /**
- * Allows a migration to commit a partition that the sender does not own, and that no application has asked to commit.
- * It copies the offsets between the stores, backs them up in ZooKeeper, and erases their marks. `isCopy` in
- * partitionHistories.ts recognises these commits by their phase.
+ * Allows the commits that a migration itself makes, although the sender does not own the partition and no application
+ * has asked for them. A migration copies offsets between ZooKeeper and Kafka, backs them up in ZooKeeper, and erases
+ * the migration marks in their metadata. `isCopy` in partitionHistories.ts recognises these commits by the migration
+ * phase.
  * See docs/reference/migrating.md#phases.
  */
 export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);
 
 /**
- * Allows a migrating member to write the migration mark of a partition that the coordinator has just assigned to it.
- * Limit of the measurement: the member owns the partition by then, but that is recorded only when it starts the
- * partition.
+ * Allows a migrating member to commit a migration mark (offset metadata) for a partition that the coordinator has just
+ * assigned to it, before the history shows the member as the owner.
+ * Limit of the measurement: the history records a new owner only when that member starts to read the partition.
  */
 export const markBeforeStart = exception((history, commit: Commit, last: Ownership | undefined) => {
   const { member, partition, sentMs, isMarked = false } = commit;
@@ -38,8 +42,9 @@ export const markBeforeStart = exception((history, commit: Commit, last: Ownersh
 });
 
 /**
- * Hides a trial's commits from all rules: just before a switch, a member stores one offset again with a trial mark, and then
- * without. That shows whether the brokers accept marks, and leaves the offset as it is.
+ * Hides two test commits from all rules. Just before a migration switches to the coordinator, a member tests whether
+ * the brokers accept offset metadata: it commits a stored offset again with a trial mark as metadata, and then once
+ * more without the mark. Neither commit changes the offset.
  * See `offset.metadata.max.bytes` in docs/reference/migrating.md#if-something-goes-wrong.
  */
 export const trialOfMigrationMark = exception((history, commit: EntryOf<'commit'>) => {
@@ -54,8 +59,8 @@ export const trialOfMigrationMark = exception((history, commit: EntryOf<'commit'
 });
 
 /**
- * Allows `migrate finish` to delete the offsets in ZooKeeper. The proxy records that as a commit of -1, which the rules
- * do not see.
+ * Allows `migrate finish` to delete the offsets in ZooKeeper. The proxy records each deletion as a commit of -1, so
+ * this exception hides those commits from the rules.
  * See docs/reference/migrating.md#3-finish.
  */
 export const finishDeletesOffsets = exception(
@@ -64,8 +69,9 @@ export const finishDeletesOffsets = exception(
 );
 
 /**
- * Allows a member to commit after it has lost the partition, through the ZooKeeper session that it had given up. If
- * that session is still alive, its owner node has kept other members out.
+ * Allows a member to commit after it has reported the partition as lost, if the commit depends on the ZooKeeper session
+ * that the member had given up. Such a commit succeeds only if the session is still alive, and in that case the
+ * session's owner znode has kept other members from taking the partition.
  * See docs/reference/delivery.md#lost-session.
  */
 export const commitThroughLostSession = exception(
@@ -73,7 +79,10 @@ export const commitThroughLostSession = exception(
     lostOwnershipOf(history, partition, commit) !== undefined,
 );
 
-/** If this is a valid commit through a lost ZooKeeper session, returns the ownership that has ended with that session. */
+/**
+ * If `commit` is one that `commitThroughLostSession` allows, returns the sender's ownership of the partition that ended
+ * when the ZooKeeper session was lost. Otherwise returns undefined.
+ */
 export function lostOwnershipOf(
   history: History,
   { ownerships }: PartitionHistory,
@@ -91,8 +100,9 @@ export function lostOwnershipOf(
 }
 
 /**
- * Allows a member to renew the stored offset of a partition that it has claimed, and then releases without having
- * started it, as in a shutdown during a rebalance. The history has no ownership for such a claim.
+ * Allows a member to renew (commit again unchanged) the stored offset of a partition that it has claimed but releases
+ * before reading, as in a shutdown during a rebalance. The member does own the partition, but the history records an
+ * owner only once reading starts.
  * See "no event has announced" in docs/reference/monitoring.md#rebalance, and
  * docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
@@ -111,16 +121,19 @@ export const renewalAtReleaseBeforeStart = exception(
 );
 
 /**
- * Does not compare the offsets of two commits that were at the server at the same time, as happens on real servers.
- * Limit of the measurement: their order is known only if the first got its response before the second arrived.
+ * Skips the check that offsets never go back for two commits that were at the server at the same time, as happens on
+ * real servers.
+ * Limit of the measurement: the order of two commits is known only if the first got its response before the second
+ * arrived.
  */
 export const commitsOverlap = exception(
   (_history, first: Commit, second: Commit) => first.atMs >= second.arrivedMs,
 );
 
 /**
- * After a recreation, allows -1, which means no offset, to follow a commit of 0 or of a position in the old topic.
- * Kafka deletes the offsets with their topic, and a migrating member then commits -1 to store its mark.
+ * After a topic was recreated, allows a commit of -1 ("no offset") to follow a commit of 0 or of a position in the old
+ * topic. Kafka deletes the offsets together with the topic, and a migrating member then commits -1 to store its
+ * migration mark.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetWasDeletedWithTopic = exception(
@@ -132,8 +145,9 @@ export const offsetWasDeletedWithTopic = exception(
 );
 
 /**
- * Allows a seek to lower the offset after one of the first two commits that were sent after the seek had resolved. A
- * seek cancels neither the commit in flight nor the one that waits behind it.
+ * Allows the commit `lower` to take the stored offset back as far as a seek's goal, even though the higher commit
+ * `before` was also sent after the seek. `before` must have one of the first two offsets sent after the seek resolved.
+ * Those two may predate the seek, which cancels neither the commit in flight nor the commit queued behind it.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const commitQueuedBeforeSeek = exception(
@@ -147,9 +161,9 @@ export const commitQueuedBeforeSeek = exception(
 );
 
 /**
- * Allows a commit to lower the offset if the application has asked for exactly that offset before a seek, and the call
- * was still waiting when the seek resolved. After a seek, a lower offset is no longer ignored. But it must not overwrite
- * the offset of a call that was made after the seek.
+ * Allows the commit `lower` to lower the stored offset, if the application asked for exactly that offset before a seek,
+ * and that call was still pending when the seek resolved. A member normally ignores a lower offset, but not after a
+ * seek. The commit must still not overwrite an offset that the application asked for after the seek.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: Commit, lower: Commit) => {
@@ -164,8 +178,8 @@ export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: 
 });
 
 /**
- * Allows an automatic commit to lower the offset even below a seek's goal, if it directly follows a commit that was in
- * flight during that seek. It may have been waiting with a position from before the seek.
+ * Allows the automatic commit `lower` to take the stored offset even below a seek's goal, if it directly follows a
+ * commit that was in flight during the seek. `lower` may have been queued with a position from before the seek.
  * See "one that is waiting behind it" in docs/reference/offsets.md#overlapping-commits.
  */
 export const automaticCommitWaitedForSeek = exception(
@@ -186,8 +200,8 @@ export const applicationLowersOffsetAfterSeek = exception((history, lower: Commi
 );
 
 /**
- * Allows a commit to pass messages that a seek back has made unfinished again, if all of them were processed or skipped
- * before. "Seeks take effect" checks the offset that the owner leaves behind.
+ * After a seek back, allows a commit to pass messages that are due to be processed again, if all of them had already
+ * been processed or skipped once. The rule "seeks take effect" still checks the owner's final offset.
  * Limit of the measurement: the history does not show whether a member chose the offset of a commit before the seek.
  */
 export const messagesWereProcessedBeforeSeek = exception(
@@ -195,15 +209,15 @@ export const messagesWereProcessedBeforeSeek = exception(
 );
 
 /**
- * With manual commits, allows a seek to lower an offset that was committed before the seek, but renewed after it. A
- * renewal stores the old offset again, wherever the position is.
+ * With manual commits, allows a seek to lower a stored offset even if that offset was renewed after the seek. A renewal
+ * commits the stored offset again so that it does not expire, regardless of the member's position.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');
 
 /**
- * Allows `commitOffsets()` to commit a message that a `for await` loop got only during the call. If the member has no
- * partitions, the call waits for the rebalance, and then commits all that was delivered by then.
+ * Allows `commitOffsets()` to commit a message that a `for await` loop received only after the call had begun. If the
+ * member has no partitions, the call waits for the rebalance, and then commits every message delivered so far.
  * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const earlyCommitWaitsForPartitions = exception(

@@ -1,12 +1,12 @@
-/** Exceptions for commits that arrive too late, and may overwrite a newer offset. */
+/** Cases in which the checker accepts that a commit arrives late and overwrites a newer offset. */
 import { exception } from '../Exception';
 import type { History } from '../History';
 import { lastOwnership, type Commit, type PartitionHistory } from '../PartitionHistory';
 import { disappearedNode, isOverlookedByConversion, mayNotKnowOfLoss } from './readers';
 
 /**
- * Whether this commit may have been stored after a newer one, through no fault of its sender. It may then lower the
- * stored offset ("offsets never go back"), so that the next owner repeats messages or misses a seek.
+ * Whether this commit may have been stored after a newer commit, through no fault of its sender. The checker then
+ * accepts that the stored offset goes back, and that the next owner repeats messages or misses a seek.
  */
 export function mayBeDelayedCommit(history: History, partition: PartitionHistory, commit: Commit): boolean {
   const { store, isCopy, isMarked = false, sentMs, atMs } = commit;
@@ -26,8 +26,8 @@ export function mayBeDelayedCommit(history: History, partition: PartitionHistory
 }
 
 /**
- * Allows a commit to Kafka to overwrite a newer offset if it arrives after the schedule has deleted its sender's owner
- * node. The partition may have a new owner by then, and the sender's session is still valid.
+ * Allows a member's commit to Kafka to overwrite a newer offset, if the schedule deleted that member's owner znode
+ * before the commit arrived. The partition may have a new owner by then, while the member's session is still valid.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */
 export const commitAfterOwnerNodeDisappeared = exception(
@@ -36,9 +36,9 @@ export const commitAfterOwnerNodeDisappeared = exception(
 );
 
 /**
- * In a coordinator group, allows a commit whose connection was closed to overwrite a newer one of the same owner. It
- * was delayed in the network, and its generation is still valid. (The coordinator refuses it once another member has
- * the partition.)
+ * In a coordinator group, allows a commit whose connection was closed to overwrite a newer commit of the same owner.
+ * The older commit was delayed in the network, and the coordinator accepts it because its generation is still valid.
+ * This does not apply once another member owns the partition, because the coordinator then refuses the commit.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const abandonedCommitOfCurrentOwner = exception(
@@ -47,16 +47,17 @@ export const abandonedCommitOfCurrentOwner = exception(
 );
 
 /**
- * Allows a commit to Kafka whose connection was closed to overwrite any newer one, if its sender is not a member at the
- * coordinator. It was delayed in the network, and has no generation that the coordinator could check. This includes a
- * migration's copies.
+ * Allows a commit to Kafka whose connection was closed to overwrite any newer commit, if the sender has not joined the
+ * coordinator's group. Such a commit can be delayed in the network, and has no generation by which the coordinator
+ * could refuse it. The same holds for the commits with which a migration copies offsets.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const abandonedCommitOfNonMember = exception((_history, { isAbandoned }: Commit) => isAbandoned);
 
 /**
- * In a ZooKeeper group, allows a commit to Kafka to overwrite a newer one if its sender's ownership ended while it was
- * in flight. The coordinator does not know who owns a partition there.
+ * In a ZooKeeper group, allows a commit to Kafka to overwrite a newer commit, if the sender stopped owning the
+ * partition while the commit was in flight. Kafka cannot refuse the commit, because it does not know the owners in a
+ * ZooKeeper group.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const commitOutlastsOwnership = exception(
@@ -65,8 +66,9 @@ export const commitOutlastsOwnership = exception(
 );
 
 /**
- * In a ZooKeeper group, allows a commit to Kafka to overwrite a newer one if its sender was suspended while it was in
- * flight. The session may have expired meanwhile, which the member records only when it resumes.
+ * In a ZooKeeper group, allows a commit to Kafka to overwrite a newer commit, if the sender's process was suspended
+ * while the commit was in flight. The sender's session may have expired meanwhile, but the history shows that loss only
+ * once the process resumes.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const commitOfSuspendedProcess = exception((history, { member, sentMs, atMs }: Commit) =>
@@ -74,9 +76,9 @@ export const commitOfSuspendedProcess = exception((history, { member, sentMs, at
 );
 
 /**
- * With `group.membership=none`, allows a killed process's commit to ZooKeeper to arrive after its successor has read
- * the offsets, so that either overwrites the other. The old session lives on until it expires, and no owner node makes
- * the successor wait for that.
+ * With `group.membership=none`, allows a killed process's commit to arrive at ZooKeeper after the next process has read
+ * the offsets. Either process may then overwrite the other's offset. The killed process's session stays valid until it
+ * expires, and without a group there is no owner znode that makes the next process wait.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const abandonedCommitWithoutGroup = exception(

@@ -1,12 +1,15 @@
-/** Exceptions to "offsets last", and for what follows when an offset has expired. */
+/**
+ * Cases in which the checker accepts that a stored offset expires (rule "offsets last"), and the skips and repeats that
+ * follow. To prevent expiry, an owner normally renews the offset by committing it again unchanged.
+ */
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
 import type { Ownership, PartitionHistory } from '../PartitionHistory';
 import type { Violation } from '../Violation';
 
 /**
- * Allows an offset in Kafka to expire while its owner in a ZooKeeper group has `offsets.storage=zookeeper`. Nobody
- * commits to Kafka then, so the offset is left over from an earlier time.
+ * Allows an offset in Kafka to expire if the partition's owner is in a ZooKeeper group with
+ * `offsets.storage=zookeeper`. Such a group does not commit to Kafka, so the offset is an unused leftover.
  * See docs/reference/offsets.md#change-where-offsets-are-stored.
  */
 export const expiredOffsetIsNotInUse = exception(
@@ -14,8 +17,8 @@ export const expiredOffsetIsNotInUse = exception(
 );
 
 /**
- * Allows an offset in Kafka to expire while its owner reads through ZooKeeper during a migration. In those phases, the
- * current offsets are in ZooKeeper, whatever `offsets.storage` says.
+ * During a migration, allows an offset in Kafka to expire while the partition's owner still consumes as part of the
+ * ZooKeeper group. In those migration phases, the current offsets are in ZooKeeper, whatever `offsets.storage` says.
  * See docs/reference/migrating.md#phases.
  */
 export const migrationKeepsOffsetsInZookeeper = exception(
@@ -25,8 +28,8 @@ export const migrationKeepsOffsetsInZookeeper = exception(
 );
 
 /**
- * Allows an offset to expire if its owner had a fault while it should have renewed it, or in the session timeout
- * before. Commits fail during a fault.
+ * Allows an offset to expire if the partition's owner had a fault when the renewal was due, or up to one session
+ * timeout earlier. A renewal is a commit, and commits can fail during a fault.
  * See docs/reference/errors.md#offsets.
  */
 export const renewalFailsDuringFault = exception((history, { member }: Ownership, { fromMs, toMs }: Period) =>
@@ -45,8 +48,9 @@ export const renewalWaitsWhileMessagesArrive = exception(
 );
 
 /**
- * With manual commits on Kafka 1.1, allows an offset to go without a renewal for 15 minutes after messages that were
- * delivered but not committed. An open transaction may be committing them, which these brokers do not report.
+ * With manual commits on Kafka 1.1, allows an offset to go without a renewal for 15 minutes if the member has delivered
+ * messages that are not committed yet. The application may be committing them in an open transaction, and Kafka 1.1
+ * does not report such pending commits.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsAfterUncommittedMessages = exception(
@@ -57,8 +61,8 @@ export const renewalWaitsAfterUncommittedMessages = exception(
 );
 
 /**
- * With manual commits and no group, allows an offset to go without a renewal for 15 minutes until the member has
- * committed something itself. It may only be inspecting another group's messages.
+ * With manual commits and `group.membership=none`, allows an offset to go without a renewal for 15 minutes, as long as
+ * the member has not committed anything. Such a member may only be inspecting another group's messages.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsWithoutGroup = exception(
@@ -72,8 +76,8 @@ export const renewalWaitsWithoutGroup = exception(
 const LONGEST_POSTPONEMENT_MS = 15 * 60_000;
 
 /**
- * Whether commits are manual, and the period began within 15 minutes of the partition's last commit or the owner's
- * start.
+ * Whether the owner may still postpone a renewal in this period. That requires manual commits, and the period must
+ * begin within 15 minutes of the partition's last commit or of the start of the ownership, whichever is later.
  */
 function mayPostponeRenewal(history: History, owner: Ownership, { fromMs, toMs }: Period): boolean {
   if (history.rules.commits === 'automatic') return false;
@@ -91,9 +95,9 @@ function lastDelivery(
 }
 
 /**
- * Allows a partition to repeat and skip messages, and its offset to jump, from when an owner starts without an offset
- * after offsets of the topic have expired. The group then starts like a new one. Whether they were allowed to expire is
- * up to "offsets last".
+ * Allows repeats, skips and jumps of the stored offset in a partition, once offsets of its topic have expired and an
+ * owner has then started without an offset. In that case the group starts like a new group. The rule "offsets last"
+ * checks separately whether the expiry itself was allowed.
  * See docs/reference/delivery.md#how-long-offsets-last.
  */
 export const offsetsHaveExpired = exception(

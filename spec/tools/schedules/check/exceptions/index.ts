@@ -1,7 +1,7 @@
 /**
- * All exceptions to the rules. The comment of each says what it allows and why. It ends with the passage of the manual
- * that allows this, or names the limit of the measurement. These files also export a few plain functions that combine
- * exceptions.
+ * All cases in which the checker relaxes one of its rules. They are called exceptions, but are not thrown errors. Each
+ * exception's comment says what it allows and why, and then links to the manual or names a limit of the measurement.
+ * These files also export a few plain functions that combine exceptions.
  */
 export * from './claims';
 export * from './commits';

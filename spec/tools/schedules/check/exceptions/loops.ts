@@ -1,4 +1,4 @@
-/** Exceptions to "in order", "pauses hold" and "until holds". */
+/** Cases in which the checker relaxes its rules "in order", "pauses hold" and "until holds". */
 import { exception } from '../Exception';
 import { topicOf, TRANSIT_MS, type EntryOf, type Period } from '../History';
 import { positionOf, type Delivery, type Ownership, type PartitionHistory } from '../PartitionHistory';
@@ -12,8 +12,8 @@ export const unorderedLoopOverlapsCalls = exception(
 );
 
 /**
- * With `order: 'none'`, allows a message to start before an earlier one that waits for its decoder, or that
- * `markProcessed` has left for another call. That order promises nothing.
+ * With `order: 'none'`, allows a message to start before an earlier message that is still being decoded, or that a
+ * handler using `markProcessed` has left unmarked for a later call. `order: 'none'` guarantees no order.
  * See docs/guide/processing.md#process-several-messages-at-once.
  */
 export const unorderedLoopStartsOutOfOrder = exception((history, member: string) => {
@@ -22,8 +22,8 @@ export const unorderedLoopStartsOutOfOrder = exception((history, member: string)
 });
 
 /**
- * In a scene, allows a lower offset to follow a higher one once a topic was deleted, because the new topic starts again
- * at 0. `Progress` still checks each delivered offset.
+ * In a scene (a scripted scenario without random faults), allows a lower offset to be delivered after a higher one once
+ * a topic was deleted, because the recreated topic starts again at 0. Progress.ts still checks each delivered offset.
  * See docs/reference/delivery.md#recreated-topic.
  */
 export const sceneRecreatesTopic = exception((scene, { atMs }: Delivery) =>
@@ -31,8 +31,10 @@ export const sceneRecreatesTopic = exception((scene, { atMs }: Delivery) =>
 );
 
 /**
- * In a loop over batches, allows messages to overlap if they were delivered at the same moment.
- * Limit of the measurement: the history does not show batches, so two that start at the same moment look like one.
+ * With `batches()` or `forEachBatch`, allows two messages to be in progress at once if they were delivered at the same
+ * moment, because they count as one batch.
+ * Limit of the measurement: the history does not record batches, so two batches that start at the same moment look like
+ * a single batch.
  */
 export const sameMomentCountsAsOneBatch = exception(
   (history, before: Delivery, { member, atMs }: Delivery) => {
@@ -60,8 +62,8 @@ export const pauseEndsWithItsStreams = exception(
 );
 
 /**
- * Does not judge a loop with `until` if its topic was being removed while it ran. The removal ends the loop early, and
- * if the topic is added again, the new stream has the same name.
+ * Skips the rule "until holds" for a loop whose topic was being removed while the loop ran. The removal ends the loop
+ * early. If the topic is added again, the new stream also has the same name as the old stream.
  * See docs/reference/streams.md#add-and-remove-topics.
  */
 export const removalEndsLoop = exception(
@@ -75,8 +77,8 @@ export const removalEndsLoop = exception(
 );
 
 /**
- * Allows a loop to deliver messages beyond its listed offset, if they were fetched before a truncation or recreation
- * that moves the partition back. The brokers may no longer have them.
+ * Allows a loop with `until` to deliver messages beyond its end offset, if the member fetched them before a truncation
+ * or recreation moved the partition back. The brokers may no longer have those messages.
  * See docs/reference/offsets.md#stop-at-given-offsets.
  */
 export const untilDeliversRemovedMessages = exception(
@@ -102,9 +104,10 @@ export const rewriteMovesEnd = exception(
 );
 
 /**
- * Accepts a loop with `until` that had reached its end, although a seek has moved the position back within 1 ms after
- * that.
- * Limit of the measurement: the rule reads the position 1 ms after the loop's end, to include its last message.
+ * Accepts that a loop with `until` reached its end offset, even if a seek moved the position back within 1 ms after the
+ * loop ended.
+ * Limit of the measurement: the rule reads the position 1 ms after the loop's end, so as to include the loop's last
+ * message, and therefore also sees such a seek.
  */
 export const seekAtMomentOfLoopEnd = exception(
   (_history, partition: PartitionHistory, owner: Ownership, endedMs: number, endOffset: number) => {

@@ -1,4 +1,7 @@
-/** Exceptions that let a member lose a partition ("what stays goes on"), or give it up without a last commit. */
+/**
+ * Cases in which the checker accepts that a member loses a partition (rule "what stays goes on"), or gives up a
+ * partition without a final commit.
+ */
 import { exception } from '../Exception';
 import { STALL_MS, TRANSIT_MS, type EntryOf, type History, type Period } from '../History';
 import { stoppedMs, type Ownership } from '../PartitionHistory';
@@ -18,7 +21,9 @@ export function maySkipLastCommit(history: History, owner: Ownership): boolean {
   );
 }
 
-/** Whether something outside the member explains that it has lost the partition, or that its last commit has failed. */
+/**
+ * Whether an outside cause, such as a fault, excuses this owner for losing the partition or for a failed final commit.
+ */
 export function mayLosePartition(history: History, owner: Ownership): boolean {
   return (
     mayNotKnowOfLoss(history, owner, owner.toMs) ||
@@ -46,14 +51,15 @@ export const manualCommitsOnly = exception(({ rules }) => rules.commits === 'man
 export const noGroupId = exception(({ rules }) => rules.commits === 'never');
 
 /**
- * Allows a killed owner to make no last commit, so that its work since the previous one is repeated.
+ * Allows an owner whose process was killed to make no final commit. The next owner then repeats the messages since the
+ * last stored commit.
  * See docs/reference/delivery.md#crash.
  */
 export const ownerWasKilled = exception((_history, { end }: Ownership) => end === 'killed');
 
 /**
- * Allows a member to lose a partition without a last commit, up to one session timeout after a fault between it and the
- * servers that keep its session.
+ * Allows a member to lose a partition without a final commit, up to one session timeout after a fault disturbed the
+ * member's connection to the servers that keep its session (ZooKeeper or Kafka).
  * See docs/reference/delivery.md#lost-session.
  */
 export const sessionLostAfterFault = exception((history, owner: Ownership) => {
@@ -64,8 +70,8 @@ export const sessionLostAfterFault = exception((history, owner: Ownership) => {
 });
 
 /**
- * Allows an owner's last commit to fail, up to one session timeout after a fault between it and the offset store. The
- * member must have logged the failure.
+ * Allows an owner's final commit to fail, up to one session timeout after a fault disturbed the owner's connection to
+ * the offset store. The owner must have logged the failure.
  * See "The final commit fails" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const lastCommitFailedAfterFault = exception((history, owner: Ownership) => {
@@ -75,15 +81,18 @@ export const lastCommitFailedAfterFault = exception((history, owner: Ownership) 
   );
 });
 
-/** From one session timeout before the owner stopped until its end. A session can still expire for a fault that is over. */
+/**
+ * The period in which a fault can explain how an ownership ended: from one session timeout before the owner stopped
+ * reading, until the ownership ended. It starts that early because a session can still expire after the fault is over.
+ */
 function lastSessionTimeout(history: History, owner: Ownership): Period {
   return { fromMs: stoppedMs(owner) - history.rules.sessionMs, toMs: owner.toMs };
 }
 
 /**
- * Allows a member to lose a partition because the previous owner has deleted the new owner node. That happens if the
- * schedule deletes the previous owner's node while its own delete request is in flight: ZooKeeper cannot delete a node
- * on condition that it belongs to the sender.
+ * Allows a member to lose a partition because the previous owner deleted the member's new owner znode by mistake. That
+ * happens if the schedule deletes the old znode while the previous owner's own delete request is in flight. The request
+ * then hits the new znode, because ZooKeeper cannot make a deletion depend on who owns the znode.
  * See "Someone has deleted" in docs/reference/monitoring.md#rebalance.
  */
 export const formerOwnerDeletedNewNode = exception((history, { partition, end, toMs }: Ownership) => {
@@ -107,9 +116,9 @@ export const formerOwnerDeletedNewNode = exception((history, { partition, end, t
 const HEARTBEAT_MS = 5_000;
 
 /**
- * Allows a member to lose its partitions if its JoinGroup gets no assignment for about `max.poll.interval.ms`, or on
- * Kafka 0.9 for a session timeout. By then the coordinator removes the members that have not joined, and this one
- * cannot know that its request has arrived.
+ * Allows a member to lose its partitions if it gets no assignment for about `max.poll.interval.ms` after a JoinGroup
+ * (on Kafka 0.9, for a session timeout). By then the coordinator removes the members that have not joined. The member
+ * cannot tell whether its JoinGroup arrived, so it must assume that it was removed.
  * See "If a rebalance outlasts" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const rebalanceOutlastedItsTimeout = exception((history, { member, side, end, toMs }: Ownership) => {
@@ -127,9 +136,10 @@ export const rebalanceOutlastedItsTimeout = exception((history, { member, side, 
 });
 
 /**
- * On old brokers, allows a member to lose its partitions if the group's leader has sent no assignment for a third of a
- * session timeout after the join, and some member had a fault in that rebalance or in the session timeout before. (The
- * history does not show who the leader is.) These brokers renew no session between JoinGroup and SyncGroup.
+ * On Kafka 1.1 and older, allows a member to lose its partitions while it waits for the group leader's assignment,
+ * because these brokers renew no session between JoinGroup and SyncGroup. The wait must have lasted a third of a
+ * session timeout. Some member must also have had a fault during that rebalance, or up to one session timeout earlier.
+ * Any member counts, because the history does not show which one is the leader.
  * See "the group leader crashes" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const leaderDidNotAssign = exception((history, { member, side, end, toMs }: Ownership) => {
@@ -147,9 +157,9 @@ export const leaderDidNotAssign = exception((history, { member, side, end, toMs 
 });
 
 /**
- * Allows a classic member to lose its partitions, or its last commit, with ILLEGAL_GENERATION in a group that has had
- * members with Kafka 4's protocol. When the last of those leaves, the group's epoch becomes its generation, which the
- * classic member may not have reached.
+ * Allows a member with the classic protocol to lose its partitions, or to fail its final commit, because of
+ * ILLEGAL_GENERATION in a group that also had members with Kafka 4's protocol. When the last such member leaves, the
+ * coordinator makes the group epoch the new generation, and the classic member may still have an older generation.
  * See "When the group converts back" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackToClassic = exception(
@@ -162,8 +172,8 @@ export const groupConvertedBackToClassic = exception(
 );
 
 /**
- * Whether the coordinator may refuse the commits of this owner in ZooKeeper, because a member has joined it after
- * `migrate back`.
+ * Whether the coordinator may refuse the commits of this owner in a ZooKeeper group, because a delayed JoinGroup
+ * reached the coordinator after `migrate back`. See `joinDelayedUntilAfterReturn`.
  */
 export function isBlockedByLateJoin(history: History, { side }: Ownership, atMs: number): boolean {
   const { store, sessionMs } = history.rules;
@@ -175,12 +185,16 @@ export function isBlockedByLateJoin(history: History, { side }: Ownership, atMs:
     .some((join) => joinDelayedUntilAfterReturn(history, join));
 }
 
-/** The default of `group.initial.rebalance.delay.ms`. The session of a group's first member starts after it. */
+/**
+ * The default of `group.initial.rebalance.delay.ms`. The session of a group's first member starts only after this
+ * delay.
+ */
 const INITIAL_DELAY_MS = 3_000;
 
 /**
- * Allows commits to Kafka to fail for about a session timeout after a JoinGroup that a fault has delayed until the
- * group was back in ZooKeeper. While the coordinator has a member, it refuses the commits of all others.
+ * Allows commits to Kafka to fail for about a session timeout, if a fault delayed a JoinGroup until the group had
+ * migrated back to ZooKeeper. That JoinGroup gives the coordinator's group a member again, and the coordinator then
+ * refuses commits from non-members.
  * See docs/reference/migrating.md#limits.
  */
 export const joinDelayedUntilAfterReturn = exception(
@@ -195,7 +209,7 @@ function hasReturnedBy(history: History, atMs: number): boolean {
   return phase === 'restoring' || phase === 'unlocking' || phase === 'zookeeper';
 }
 
-/** How long a real process may be held up without a record of that. */
+/** How long a real process can stall without the history recording a stall. This is 0 on embedded servers. */
 function unrecordedStallMs({ rules }: History): number {
   return Math.min(rules.slackMs, STALL_MS);
 }

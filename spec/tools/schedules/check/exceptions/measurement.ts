@@ -1,30 +1,35 @@
-/** Exceptions for the limits of clocks and recordings. Most of them apply to several rules. */
+/**
+ * Cases in which the checker relaxes its rules because clocks and recorded times are inexact. Most apply to several
+ * rules.
+ */
 import { exception, tolerance } from '../Exception';
 import { TRANSIT_MS, type History, type Period, type Rules } from '../History';
 
 /**
  * On real servers, adds 30 s to time limits, and to the margin with which times from different processes are compared.
- * Limit of the measurement: a busy machine can hold up a real process, and the records that it sends.
+ * Limit of the measurement: a busy machine can delay both a real process and the history entries that the process
+ * sends.
  */
 export const realServerSlackMs = tolerance(({ rules }) => rules.slackMs);
 
 /**
- * Allows two events to be recorded up to 1 ms apart in the wrong order, such as a request and the release that followed
- * it.
- * Limit of the measurement: a proxy records a request when it arrives there, and an application sees a result a moment
- * late.
+ * Allows two events that are up to 1 ms apart to be recorded in the wrong order, such as a request and the release of a
+ * partition just after it.
+ * Limit of the measurement: a request is recorded only when it reaches the proxy, and an application sees a result a
+ * moment late.
  */
 export const transitMs = tolerance(() => TRANSIT_MS);
 
 /**
- * Allows a search by time, or for the end of a log, to be off by the messages that were written within 1 ms.
+ * Allows the offset that a member looks up for a timestamp, or for the end of a log, to be off by the messages that
+ * were written within 1 ms.
  * Limit of the measurement: timestamps have whole milliseconds, while the history has fractions.
  */
 export const timestampRoundingMs = tolerance(() => 1);
 
 /**
- * Treats a stall of a second or more in a real member, its proxies or a server like a fault: it excuses a lost
- * partition, a failed commit or a rejected call.
+ * On real servers, allows a lost partition, a failed commit or a rejected call if the member, its proxies or a server
+ * stalled for a second or more. Such a stall has the same effects as an injected fault.
  * Limit of the measurement: a busy machine causes stalls that the schedule has not planned.
  */
 export const realProcessHasStalled = exception(
@@ -38,7 +43,9 @@ export const realProcessHasStalled = exception(
     }),
 );
 
-/** Whether a fault or stall can explain that the member's requests to that store have failed in the period. */
+/**
+ * Whether an injected fault or an unplanned stall in `period` can explain why the member's requests to `store` failed.
+ */
 export function hadFaultOrStall(
   history: History,
   member: string,

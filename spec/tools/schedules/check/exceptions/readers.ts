@@ -1,11 +1,15 @@
-/** Exceptions to "one reader at a time". Those in `mayNotKnowOfLoss` apply to other rules, too. */
+/**
+ * Cases in which the checker relaxes its rule "one reader at a time". The cases that `mayNotKnowOfLoss` combines apply
+ * to other rules, too.
+ */
 import { exception } from '../Exception';
 import type { EntryOf, History } from '../History';
 import type { Delivery, MemberPartition, PartitionHistory } from '../PartitionHistory';
 
 /**
- * Whether the member may have lost the partition by that time, without a chance to know. Until it finds out, it may deliver,
- * commit and read offsets beside the next owner. Its commits may be refused, so it need not make a last one.
+ * Whether the member may have lost the partition by `atMs` without any way of knowing. Until the member finds out, it
+ * may deliver messages, commit and read offsets at the same time as the next owner. It also need not make a final
+ * commit, because its commits may be refused.
  */
 export function mayNotKnowOfLoss(history: History, at: MemberPartition, atMs: number): boolean {
   return (
@@ -17,8 +21,8 @@ export function mayNotKnowOfLoss(history: History, at: MemberPartition, atMs: nu
 }
 
 /**
- * Whether the conversion of the group to Kafka 4's protocol has taken the partition from a classic member without
- * telling it.
+ * Whether a member with the classic protocol may have lost the partition without being told, because the coordinator
+ * converted the group to Kafka 4's protocol.
  */
 export function isOverlookedByConversion(history: History, at: MemberPartition, atMs: number): boolean {
   return (
@@ -29,8 +33,9 @@ export function isOverlookedByConversion(history: History, at: MemberPartition, 
 }
 
 /**
- * Allows a member to act as the owner for up to one session timeout after the schedule has ended its session on the
- * server. It cannot know that until the server tells it, or its own timeout passes.
+ * Allows a member to act as the owner for up to one session timeout after the schedule has expired the member's session
+ * on the server. The member cannot know of the expiry until the server reports it, or the member's own session timer
+ * fires.
  * See docs/reference/delivery.md#lost-session.
  */
 export const sessionWasEndedOnServer = exception((history, { member }: MemberPartition, atMs: number) => {
@@ -47,12 +52,15 @@ export const sessionWasEndedOnServer = exception((history, { member }: MemberPar
     .some(({ kind, toMs }) => kind === 'expire' && !hasNoticed(toMs));
 });
 
-/** How long a watch event may take to reach a member without a fault, behind the responses to its slowest writes. */
+/**
+ * The longest time that a ZooKeeper watch event may take to reach a member when there is no fault. The event can be
+ * queued behind the responses to slow writes.
+ */
 export const WATCH_DELAY_MS = 1_000;
 
 /**
- * Allows a member to act as the owner for one second after the schedule has deleted its owner node, and then to lose
- * the partition. It learns of the deletion only from a watch event.
+ * Allows a member to act as the owner for one second after the schedule has deleted the member's owner znode, and then
+ * to lose the partition. The member learns of the deletion only from a watch event.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */
 export const ownerNodeHasJustDisappeared = exception((history, at: MemberPartition, atMs: number) => {
@@ -75,8 +83,9 @@ export const ownerNodeDisappearedDuringFault = exception((history, at: MemberPar
 });
 
 /**
- * The deletion of the member's owner node by the schedule, unless the member has since created it again or no longer
- * needs it.
+ * Returns the history entry in which the schedule deleted this member's owner znode for the partition, up to `atMs`.
+ * Returns undefined if there is none, if the member has created the znode again, or if the member now gets its
+ * partitions from the coordinator.
  */
 export function disappearedNode(
   history: History,
@@ -96,9 +105,10 @@ export function disappearedNode(
 }
 
 /**
- * Allows a cooperative classic member to act as the owner of a revoked partition that another member has got already.
- * If a member with Kafka 4's protocol joins before the release, the coordinator converts the group, and assumes that
- * each classic member owns only its last assignment.
+ * Allows a cooperative member with the classic protocol to keep acting as the owner of a revoked partition, although
+ * another member already has the partition. This happens if a member with Kafka 4's protocol joins before the partition
+ * is released. The coordinator then converts the group, and assumes that each classic member owns only its last
+ * assignment.
  * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedDuringRelease = exception(
@@ -121,9 +131,10 @@ export const groupConvertedDuringRelease = exception(
 );
 
 /**
- * Allows a classic member to act as the owner for up to one session timeout, if the group was converted back to the
- * classic protocol and then to Kafka 4's again since its last assignment. The first conversion records the member's
- * target assignment as its last one, and the second assumes that it owns nothing else.
+ * Allows a member with the classic protocol to act as the owner for up to one session timeout after two conversions of
+ * the group: back to the classic protocol, and then to Kafka 4's protocol again, both since the member's last
+ * assignment. The first conversion records the member's target assignment as if the member had received it. The second
+ * conversion assumes that the member owns no other partitions.
  * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackAndForth = exception((history, { member }: MemberPartition, atMs: number) => {
@@ -163,14 +174,14 @@ const SUSPEND_MS = 100;
 const RESUME_MS = 2_000;
 
 /**
- * Allows a real process to deliver one message or batch when it resumes, although the partition has a new owner. It can
- * be suspended between the check of its session and the call of the application.
+ * Allows a real process to deliver one message or batch when it resumes from a suspension, although the partition has a
+ * new owner. The process may have been suspended after it checked its session, but before it called the application.
  * See docs/reference/delivery.md#lost-session.
  */
 export const resumedProcessDeliversOnce = exception(
   (history, { deliveries }: PartitionHistory, { member, atMs }: Delivery) => {
     if (history.rules.slackMs === 0) return false;
-    // The messages of a batch have the same time, so this finds the batch before.
+    // The messages of a batch have the same time, so this finds the time of the previous batch.
     const fromMs = deliveries.findLast((one) => one.member === member && one.atMs < atMs)?.atMs ?? 0;
     return history
       .faultsOf(member, { fromMs, toMs: atMs })
@@ -182,9 +193,9 @@ export const resumedProcessDeliversOnce = exception(
 );
 
 /**
- * Allows a member to deliver a message of a deleted topic while another member already reads the recreated one. With
- * Kafka 4's protocol, the coordinator sees a new partition there, and assigns it without waiting for the old one's
- * release.
+ * Allows a member to deliver a message of a deleted topic while another member already reads the recreated topic. With
+ * Kafka 4's protocol, the coordinator treats the recreated partition as a different partition, and assigns it without
+ * waiting for the old partition to be released.
  * See docs/reference/delivery.md#recreated-topic.
  */
 export const messageOfDeletedTopic = exception((history, { partition, value }: Delivery) => {

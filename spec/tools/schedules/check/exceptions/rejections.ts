@@ -1,4 +1,4 @@
-/** Exceptions to "calls succeed". */
+/** Cases in which the checker accepts that a seek or commit rejects, despite its rule "calls succeed". */
 import type { Fault } from '../../plan/Schedule';
 import type { Call } from '../calls';
 import { exception } from '../Exception';
@@ -18,8 +18,8 @@ export const callDuringShutdown = exception((history, { member, endMs }: Call) =
 );
 
 /**
- * Allows a call that names a partition to reject with `NOT_OWNED`, if the member has stopped that partition or does not
- * have it.
+ * Allows a seek or commit for a specific partition to reject with `NOT_OWNED`, if the member does not own that
+ * partition or has stopped reading it.
  * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const partitionIsNotOwned = exception(
@@ -30,8 +30,8 @@ export const partitionIsNotOwned = exception(
 );
 
 /**
- * Allows a commit to fail if its member had none of the partitions during the call, as after a lost session. It must
- * still wait for a rebalance in progress.
+ * Allows a commit to fail if the member owned none of the commit's partitions during the call, as after a lost session.
+ * If a rebalance is in progress, the call must still wait for that rebalance.
  * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const commitFailsWithoutPartitions = exception(
@@ -44,15 +44,15 @@ export const commitFailsWithoutPartitions = exception(
  * See docs/reference/errors.md#offsets.
  */
 export const commitFailsForMovedPartition = exception(
-  // A release is recorded only just after the commits before it have ended.
+  // Add a margin, because a release is recorded a moment after the last commit has ended.
   (_history, { endMs }: Call, owner: Ownership) =>
     stoppedMs(owner) <= endMs && owner.toMs <= endMs + TRANSIT_MS,
 );
 
 /**
- * Allows a commit to fail if any member's JoinGroup was at the coordinator during the call, or in the session timeout
- * before it. A coordinator refuses commits while the group is rebalancing, and those of a member that it has removed in
- * the rebalance.
+ * Allows a commit to fail if any member's JoinGroup was pending during the call, or up to one session timeout before
+ * the call. A coordinator refuses commits while the group is rebalancing. Afterwards it refuses the commits of any
+ * member that it removed in the rebalance.
  * See docs/reference/errors.md#offsets.
  */
 export const commitFailsDuringRebalance = exception((history, call: Call) => {
@@ -95,7 +95,10 @@ export const seekFailsWithoutLeader = exception(
       .some(({ kind }) => LEADER_CHANGES.includes(kind)),
 );
 
-/** Whether this is a seek to a time, to `'latest'`, or to offset 0, which is also how `'earliest'` is recorded. */
+/**
+ * Whether the call is a seek that may have to ask a broker for its offset: a seek to a time, to `'latest'` or to
+ * `'earliest'`. The history records `'earliest'` as offset 0, so every seek to offset 0 counts.
+ */
 function asksBroker({ request }: Call): boolean {
   return (
     request.kind === 'seek' &&
@@ -103,7 +106,10 @@ function asksBroker({ request }: Call): boolean {
   );
 }
 
-/** The time of a call, and one session timeout before it. A request can still fail for a fault that is over. */
+/**
+ * The period from one session timeout before a call until the call's end. It starts that early because a request can
+ * still fail after the fault is over.
+ */
 function withSessionTimeoutBefore(history: History, { atMs, endMs }: Pick<Call, 'atMs' | 'endMs'>): Period {
   return { fromMs: atMs - history.rules.sessionMs, toMs: endMs };
 }
@@ -116,8 +122,8 @@ function withSessionTimeoutBefore(history: History, { atMs, endMs }: Pick<Call, 
 export const listenerCannotWait = exception((_history, { origin }: Call) => origin.place === 'listener');
 
 /**
- * Allows a call to reject instead of waiting for partitions, if the member has given some up because a stream exceeded
- * `max.poll.interval.ms`. With all its streams too slow, it leaves the group.
+ * Allows a call to reject instead of waiting for partitions, if the member gave up partitions because a stream exceeded
+ * `max.poll.interval.ms`. If all of a member's streams are too slow, the member leaves the group.
  * See docs/reference/groups.md#slow-messages.
  */
 export const slowMemberCannotWait = exception((history, former: readonly Ownership[]) =>
@@ -125,8 +131,8 @@ export const slowMemberCannotWait = exception((history, former: readonly Ownersh
 );
 
 /**
- * Allows a call to stop waiting for partitions after the drain timeout plus the commit timeout. These count from the
- * member's first failure since its last successful rebalance.
+ * Allows a call that is waiting for partitions to reject once rebalances have kept failing for the drain timeout plus
+ * the commit timeout. That time counts from the member's first failure since its last successful rebalance.
  * See "The rebalance keeps failing" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
@@ -138,7 +144,7 @@ export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
 });
 
 /**
- * Allows a call to stop waiting for partitions if the coordinator has refused the member's last JoinGroup.
+ * Allows a call that is waiting for partitions to reject if the coordinator has refused the member's last JoinGroup.
  * See "refuse the member" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const waitEndsWithRefusedJoin = exception(
@@ -147,8 +153,8 @@ export const waitEndsWithRefusedJoin = exception(
 );
 
 /**
- * Allows a call to stop waiting for partitions if the member has had a fault since it gave up its last one, or in the
- * session timeout before that.
+ * Allows a call that is waiting for partitions to reject if the member had a fault. The fault may date from up to one
+ * session timeout before `sinceMs`, when the member gave up its last partition.
  * See "The servers are unreachable" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const waitEndsWithFault = exception((history, { member, endMs }: Call, sinceMs: number) =>

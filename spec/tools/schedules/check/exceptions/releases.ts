@@ -1,4 +1,7 @@
-/** Exceptions to "what stays goes on" that let a cooperative member release a partition which no other member needs. */
+/**
+ * Cases in which the checker allows a cooperative member to release a partition that no other member needs, despite the
+ * rule "what stays goes on".
+ */
 import type { MigrationPhase } from '../../../../../lib';
 import type { Fault, Side } from '../../plan/Schedule';
 import { exception } from '../Exception';
@@ -6,8 +9,8 @@ import { topicOf, type History, type Period } from '../History';
 import { stoppedMs, type Ownership } from '../PartitionHistory';
 
 /**
- * Allows a member that has fallen back from Kafka 4's protocol to interrupt all its partitions in a rebalance. It then
- * uses its classic strategy, which may be eager.
+ * Allows a member to release all its partitions in a rebalance, if it has fallen back from Kafka 4's protocol to the
+ * classic protocol. The member then uses its classic assignment strategy, which may be eager.
  * See docs/reference/groups.md#when-a-member-falls-back-to-the-classic-protocol.
  */
 export const fellBackToClassicProtocol = exception((history, member: string) =>
@@ -23,8 +26,8 @@ export const releaseForShutdown = exception((history, { member, toMs }: Ownershi
 );
 
 /**
- * Allows a member to release the partitions of a topic while `removeMessageStreams` is removing it, even if it is then
- * added again.
+ * Allows a member to release the partitions of a topic while `removeMessageStreams` is removing that topic, even if the
+ * application then adds the topic again.
  * See docs/reference/streams.md#add-and-remove-topics.
  */
 export const releaseForRemoval = exception((history, { member, partition, toMs }: Ownership) => {
@@ -43,7 +46,7 @@ export const releaseOfDeletedTopic = exception(
     history.deletionOf(member, partition, { fromMs: toMs - history.rules.sessionMs, toMs }) !== undefined,
 );
 
-/** The phases of a migration in which a member reads on each side. */
+/** The migration phases in which a member consumes through the ZooKeeper group, and through the coordinator's group. */
 const READING: Readonly<Record<Side, readonly MigrationPhase[]>> = {
   zookeeper: ['zookeeper', 'joining', 'leaving'],
   coordinator: ['coordinator', 'finished'],
@@ -61,7 +64,7 @@ export const releaseForMigration = exception((history, { member, side, fromMs, t
     .some((one) => one.atMs >= sinceMs && one.atMs <= toMs && !READING[side].includes(one.phase));
 });
 
-/** When the member's last attempt to rebalance began, not counting one that began at this very moment. */
+/** The start time of the member's last rebalance attempt before `atMs`. An attempt at exactly `atMs` does not count. */
 function attemptStrictlyBefore(history: History, member: string, atMs: number): number {
   return history.of(member, 'attempt').findLast((one) => one.atMs < atMs)?.atMs ?? 0;
 }
@@ -84,15 +87,16 @@ export const releaseAfterFailedListener = exception(
 );
 
 /**
- * Allows a member to release a partition if one of its streams has just exceeded `max.poll.interval.ms`. Partitions
- * move away from that stream, and back to it when it asks for the next message.
+ * Allows a member to release a partition if one of the member's streams has just exceeded `max.poll.interval.ms`. A
+ * slow stream's partitions are reassigned, and they return when that stream asks for its next message.
  * See docs/reference/groups.md#slow-messages.
  */
 export const releaseBySlowStream = exception(hadSlowStream);
 
 /**
- * Allows a member to move a partition back to the stream that had exceeded `max.poll.interval.ms`, however long ago
- * that was. The move to its other stream may have taken long.
+ * Allows a member to release a partition in order to return it to the stream that gave it up for exceeding
+ * `max.poll.interval.ms`. There is no time limit, because moving the partition to the member's other stream may itself
+ * have taken a long time.
  * See docs/reference/groups.md#slow-messages.
  */
 export const returnToSlowStream = exception(
@@ -104,14 +108,14 @@ export const returnToSlowStream = exception(
 );
 
 /**
- * The longest time for decoding a message. It counts towards `max.poll.interval.ms`, but comes before the recorded
- * delivery.
+ * The longest time that decoding a message takes. Decoding counts towards `max.poll.interval.ms`, but happens before
+ * the history records the delivery.
  */
 const DECODING_MS = 200;
 
 /**
- * Whether a message of this member has exceeded `max.poll.interval.ms`, and ended at most one session timeout before
- * this ownership.
+ * Whether a slow stream can explain why `owner` stopped reading. That is so if the member spent longer than
+ * `max.poll.interval.ms` on a message, and that work was still running or had ended within the last session timeout.
  */
 export function hadSlowStream(history: History, owner: Ownership): boolean {
   const { maxPollMs, sessionMs } = history.rules;
@@ -128,10 +132,10 @@ export function hadSlowStream(history: History, owner: Ownership): boolean {
 }
 
 /**
- * With Kafka 4's protocol, allows a member to release a partition that a heartbeat revoked while the member was reading
- * its offset.
- * Limit of the measurement: an ownership is recorded only when the partition starts, so this revocation seems to
- * precede it.
+ * With Kafka 4's protocol, allows a member to release a partition that the coordinator revoked while the member was
+ * still fetching the partition's stored offset.
+ * Limit of the measurement: the history records an owner only once reading starts, so the revocation seems to have come
+ * before the member got the partition.
  */
 export const revokedBeforeOwnershipIsRecorded = exception(
   (history, { member, partition, fromMs }: Ownership, revokedMs: number) => {
@@ -143,16 +147,19 @@ export const revokedBeforeOwnershipIsRecorded = exception(
 );
 
 /**
- * In a ZooKeeper group, allows a member to release a partition and get it back, if any member's registration changed in
- * between.
+ * In a ZooKeeper group, allows a member to release a partition and get it back, if any member's registration znode
+ * changed in between.
  * Limit of the measurement: the history does not show the assignments that members compute, so the partition may have
- * had to move.
+ * been assigned elsewhere for a while.
  */
 export const registrationMayHaveChangedAssignment = exception((history, { fromMs, toMs }: Period) =>
   history.all('registration').some(({ atMs }) => atMs >= fromMs && atMs <= toMs),
 );
 
-/** The faults that change the group only through a recorded registration, if at all. */
+/**
+ * The faults that `faultMayHaveChangedAssignment` ignores. If they change the assignment at all, the history shows that
+ * as a change of a member's registration.
+ */
 const WITHOUT_LATE_EFFECT: readonly Fault['kind'][] = ['join', 'slow work', 'add streams', 'remove streams'];
 
 /**
@@ -172,8 +179,8 @@ export const faultMayHaveChangedAssignment = exception((history, { fromMs, toMs 
 
 /**
  * In a ZooKeeper group, allows a member to release a partition unless the same stream gets it next.
- * Limit of the measurement: the history does not show the assignments that members compute, so it shows a needless
- * release only if the partition comes straight back.
+ * Limit of the measurement: the history does not show the assignments that members compute. A release is therefore
+ * provably needless only if the partition comes straight back.
  */
 export const partitionDoesNotComeBack = exception(
   (_history, owner: Ownership, next: Ownership | undefined) =>

@@ -1,4 +1,7 @@
-/** Exceptions to "nothing is repeated". Those for an owner that makes no last commit are in lostPartitions.ts. */
+/**
+ * Cases in which the checker relaxes its rule "nothing is repeated". The cases in which an owner makes no final commit
+ * are in lostPartitions.ts.
+ */
 import { callsOf } from '../calls';
 import { exception, tolerance } from '../Exception';
 import type { Entry, EntryOf, History } from '../History';
@@ -13,7 +16,10 @@ import {
 } from '../PartitionHistory';
 import { timesWithoutDelivery, type TimeWithoutDelivery } from '../timesWithoutDelivery';
 
-/** Whether the last commit of this owner need not include this offset, although the owner has delivered it. */
+/**
+ * Whether the message at `offset` may stay uncommitted when `owner` gives up the partition, although `owner` has
+ * delivered it. The next owner may then repeat the message.
+ */
 export function mayRepeatAfterRelease(
   history: History,
   partition: PartitionHistory,
@@ -34,8 +40,8 @@ export function mayRepeatAfterRelease(
 }
 
 /**
- * Allows repeats from the first message that was unfinished when its partition was lost. After a loss, the member does
- * not wait for its work.
+ * Allows repeats from the first message that was unfinished when the member lost the partition. A member does not wait
+ * for work in progress on a lost partition.
  * See docs/reference/delivery.md#lost-session.
  */
 export const lossDoesNotWaitForWork = exception((_history, { end }: Ownership) => end === 'lost');
@@ -56,13 +62,13 @@ export const workOutlastsDrainTimeout = exception(
 
 /**
  * On real servers, allows the drain timeout to end 5 ms early.
- * Limit of the measurement: real timers may fire a little before the monotonic clock of the history says so.
+ * Limit of the measurement: a real timer can fire slightly early, as measured by the history's monotonic clock.
  */
 export const earlyTimerMs = tolerance(({ rules }) => (rules.slackMs > 0 ? 5 : 0));
 
 /**
- * Allows repeats from the first message that was unfinished when a release began, if a failed message of that owner was
- * never processed. A release starts no more retries.
+ * Allows repeats from the first message that was unfinished when the owner began to release the partition, if the work
+ * on some message failed and never succeeded. Once a release has begun, failed messages are no longer retried.
  * See "A call of `forEach` fails" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const releaseCancelsRetry = exception(
@@ -78,9 +84,9 @@ export const releaseCancelsRetry = exception(
 );
 
 /**
- * Allows repeats from the first message that was unfinished when a release began, if the application had ended the
- * stream's loop. The message at which a loop was left does not count as processed, and no loop finishes the messages
- * that were overtaken.
+ * Allows repeats from the first message that was unfinished when the owner began to release the partition, if the
+ * application had ended the stream's loop. The message at which the application left the loop does not count as
+ * processed. Without a loop, nothing processes the messages that later ones have overtaken, either.
  * See docs/reference/delivery.md#leaving-the-loop and docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const releaseWithoutLoop = exception((history, owner: Ownership) =>
@@ -88,8 +94,9 @@ export const releaseWithoutLoop = exception((history, owner: Ownership) =>
 );
 
 /**
- * With `order: 'key'` or `'none'`, allows repeats from the first message that was unfinished when a release began, if
- * the partition was paused. The messages that were overtaken cannot start then, so those after them stay uncommitted.
+ * With `order: 'key'` or `'none'`, allows repeats from the first message that was unfinished when the owner began to
+ * release a paused partition. A message that later messages have overtaken cannot start during the pause, so the later
+ * messages cannot be committed.
  * See docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const releaseDuringPause = exception(
@@ -104,9 +111,9 @@ function isDuringRelease(history: History, owner: Ownership, cause: TimeWithoutD
 }
 
 /**
- * With `order: 'none'` and `markProcessed`, allows repeats from the first message that was unfinished when a release
- * began, if the owner has left an unfinished message behind a finished one. Later batches may have overtaken the
- * unmarked part of a batch, which a release does not start again.
+ * With `order: 'none'` and `markProcessed`, allows repeats from the first message that was unfinished when the owner
+ * began to release the partition, if the owner had finished a later message. Later batches can overtake the unmarked
+ * rest of a batch, and that rest is not delivered again during a release.
  * See docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const partlyMarkedBatchIsOvertaken = exception(
@@ -121,8 +128,9 @@ export const partlyMarkedBatchIsOvertaken = exception(
 );
 
 /**
- * Allows repeats from a message that a loop had finished out of order when it was aborted or rejected, if the next
- * loop has not reached a later one. The position passes such a message only once the next loop has got past it.
+ * Allows repeats from a message that was finished out of order by a loop that was then aborted or rejected, unless the
+ * stream's next loop has reached a later message. The position to commit moves past such a message only once the next
+ * loop has passed it.
  * See "an aborted loop" in docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const earlierLoopFinishedAhead = exception(
@@ -146,8 +154,8 @@ export const earlierLoopFinishedAhead = exception(
 );
 
 /**
- * Allows a former owner to deliver a message that a newer owner has delivered already. Whether it may still deliver at
- * all is up to "one reader at a time".
+ * Allows a former owner to deliver a message that a newer owner has delivered already. The rule "one reader at a time"
+ * checks separately whether the former owner may still deliver at all.
  * See "Both can deliver" in docs/reference/delivery.md#lost-session.
  */
 export const formerOwnerStillDelivers = exception(
@@ -155,9 +163,10 @@ export const formerOwnerStillDelivers = exception(
 );
 
 /**
- * If an owner need not make a last commit, allows repeats from the offset of any commit since the last confirmed one.
- * After a seek, that offset may be lower.
- * Limit of the measurement: such a commit may have been stored without a response, or after the loss.
+ * If an owner is excused from its final commit, allows repeats from the offset of any commit sent since the last
+ * confirmed commit. After a seek, such an offset can be lower than the confirmed offset.
+ * Limit of the measurement: an unconfirmed commit may have been stored without a response, or after the partition was
+ * lost.
  */
 export const commitAfterSeekMayBeLower = exception(
   (_history, { seeks, commits }: PartitionHistory, confirmed: Commit, next: Ownership, offset: number) =>
@@ -172,8 +181,8 @@ export const commitAfterSeekMayBeLower = exception(
 );
 
 /**
- * Allows a member that gets a partition straight back to repeat interrupted work below the stored offset, after a seek
- * back that was not committed. It continues at its own position.
+ * Allows a member that gets a partition straight back to repeat interrupted messages below the stored offset, after a
+ * seek back that was not committed. Such a member continues at its own position instead of at the stored offset.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const sameMemberResumesAfterSeek = exception(
@@ -182,8 +191,8 @@ export const sameMemberResumesAfterSeek = exception(
 );
 
 /**
- * Allows a member that gets a partition straight back to repeat messages from the offset of a seek that was refused in
- * between. The application may have wanted to retry that message.
+ * Allows a member that releases a partition and gets it straight back to repeat messages from the offset of a seek that
+ * was rejected in between with `NOT_OWNED`. The application may have wanted to retry the message at that offset.
  * See "the refused seek" in docs/reference/offsets.md#start-at-another-position.
  * Limit of the measurement: a refused seek to `'earliest'` has no effect, but counts here, because it is recorded as a
  * seek to offset 0.
@@ -194,8 +203,9 @@ export const sameMemberReturnsToRefusedSeek = exception(
 );
 
 /**
- * The lowest offset of the seeks that were refused since this member's directly preceding ownership, or Infinity. A seek
- * to `'earliest'` counts as offset 0, because the history does not tell them apart.
+ * If the member of `owner` got the partition straight back, returns the lowest offset of its seeks that were rejected
+ * with `NOT_OWNED` in between. Otherwise, or without such a seek, returns Infinity. A seek to `'earliest'` counts as
+ * offset 0, because the history records both alike.
  */
 export function refusedSeekBefore(
   history: History,
@@ -213,24 +223,24 @@ export function refusedSeekBefore(
 }
 
 /**
- * Allows an owner's last commit to be below its position, as far as this rule goes, if the owner has sought.
- * Limit of the measurement: after a seek, earlier commits say nothing about the last one. "Seeks take effect" checks
- * that instead.
+ * Skips the check that an owner's final commit has reached its position, if the owner has called a seek.
+ * Limit of the measurement: after a seek, earlier commits say nothing about the final commit. The rule "seeks take
+ * effect" checks the final commit instead.
  */
 export const ownerHasSought = exception((_history, { seeks }: PartitionHistory, owner: Ownership) =>
   seeks.some(({ ownership }) => ownership === owner),
 );
 
 /**
- * Allows a message to be delivered again after its last attempt has failed and its loop has rejected. It does not count
- * as processed, so the next loop or owner gets it.
+ * Allows a message to be delivered again after its last attempt has failed and the loop has rejected. The message does
+ * not count as processed, so the next loop or owner gets it.
  * See docs/reference/streams.md#failures.
  */
 export const failedMessageComesAgain = exception((_history, { type }: Entry) => type === 'failed for good');
 
 /**
- * Allows the next loop to deliver a failed message again, if the previous loop rejected while that message was waiting
- * for a retry. The rules see both as one delivery.
+ * Allows a stream's next loop to deliver a failed message again, if the previous loop rejected while that message was
+ * waiting for a retry. The checker counts the two deliveries as one.
  * See docs/reference/streams.md#failures.
  */
 export const rejectedLoopCancelsRetry = exception((history, earlier: readonly Delivery[], next: Delivery) => {
@@ -253,8 +263,8 @@ export const rejectedLoopCancelsRetry = exception((history, earlier: readonly De
 });
 
 /**
- * In a scene, allows the next owner to go back to the stored offset if the previous one has lost the partition, and so
- * could not commit.
+ * In a scene (a scripted scenario without random faults), allows the next owner to go back to the stored offset if the
+ * previous owner lost the partition, and so could not commit.
  * See docs/reference/delivery.md#lost-session.
  */
 export const ownerLostPartitionInScene = exception(

@@ -1,4 +1,7 @@
-/** Exceptions for a log that was truncated, or whose topic was recreated. */
+/**
+ * Cases in which the checker relaxes its rules because a partition's log was rewritten: an unclean leader election
+ * truncated the log, or the topic was deleted and recreated.
+ */
 import { isSince } from '../../../../../lib/testing/kafka/protocol/Generation';
 import { usesZookeeper, type Fault } from '../../plan/Schedule';
 import { exception } from '../Exception';
@@ -8,8 +11,9 @@ import type { RewrittenLog } from '../RewrittenLog';
 import type { Violation } from '../Violation';
 
 /**
- * Whether members may have confused the old log with the new one. The rules about order, repeats and committed offsets
- * then do not apply to this partition, and only `nothingElseIsLost` is checked.
+ * Whether members may have confused the log from before a truncation or recreation with the log after it. The checker
+ * then skips its rules about order, repeats and committed offsets for this partition, and runs only
+ * `nothingElseIsLost`.
  */
 export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
   return (
@@ -20,8 +24,8 @@ export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
 }
 
 /**
- * Whether members may have missed the truncation or recreation. They may then skip the new messages that took the old
- * offsets.
+ * Whether members may have failed to notice the truncation or recreation. Such members may skip the new messages that
+ * reuse the offsets of removed messages.
  */
 export function mayMissRewrite(history: History, log: RewrittenLog): boolean {
   return [
@@ -34,8 +38,8 @@ export function mayMissRewrite(history: History, log: RewrittenLog): boolean {
 }
 
 /**
- * Hides the messages that a truncation or recreation has removed from the rules about offsets. They need not be
- * delivered, and their offsets may come again with other messages.
+ * Makes the rules about offsets ignore the messages that a truncation or recreation has removed. These messages need
+ * not be delivered, and new messages may reuse their offsets.
  * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
  */
 export const messageWasRemovedFromLog = exception(
@@ -43,8 +47,9 @@ export const messageWasRemovedFromLog = exception(
 );
 
 /**
- * Treats a commit or start position among the removed messages as the offset at which the log was cut. So the stored
- * offset may go back to there, and an owner may continue there.
+ * Applies to a commit or start position that points into messages that a truncation or recreation has removed. The
+ * checker replaces such a position with the offset at which the log was cut. So the stored offset may go back to that
+ * offset, and an owner may continue from it.
  * See docs/reference/delivery.md#truncated-log.
  */
 export const positionIsInOldLog = exception((_history, log: RewrittenLog, position: number, atMs: number) =>
@@ -52,8 +57,9 @@ export const positionIsInOldLog = exception((_history, log: RewrittenLog, positi
 );
 
 /**
- * Extends `positionIsInOldLog` to the start of an ownership from before the rewrite, even if that is ahead of the
- * processed messages. A member that gets a partition straight back continues after the messages in progress.
+ * If an owner started before a truncation or recreation, at a position beyond the offset at which the log was later
+ * cut, treats the owner as having started at that offset. Unlike `positionIsInOldLog`, this also covers a start ahead
+ * of the processed messages: a member that gets a partition straight back continues after its messages in progress.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const ownerStartedInOldLog = exception(
@@ -62,8 +68,9 @@ export const ownerStartedInOldLog = exception(
 );
 
 /**
- * Extends `positionIsInOldLog` to the renewal of a truncated offset, even if the member has read that far in the new
- * log. A renewal stores the offset again as it is, with its leader epoch.
+ * After a truncation, judges the renewal of a stored offset as if it were the original commit. A renewal commits the
+ * offset again unchanged, with its old leader epoch. So the offset may still point into removed messages, even if the
+ * member has since read that far in the new log.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalKeepsTruncatedOffset = exception(
@@ -85,7 +92,8 @@ export const renewalKeepsTruncatedOffset = exception(
 );
 
 /**
- * Allows skips and repeats after a truncation on old brokers. Detecting it needs leader epochs, which they lack.
+ * Allows skips and repeats after a truncation on old brokers. A member needs leader epochs to detect a truncation, and
+ * these brokers do not provide them.
  * See docs/reference/delivery.md#when-a-truncation-goes-undetected.
  */
 export const truncationWithoutLeaderEpochs = exception(
@@ -93,8 +101,9 @@ export const truncationWithoutLeaderEpochs = exception(
 );
 
 /**
- * Allows skips and repeats after a truncation, if an owner may have started at a truncated offset from ZooKeeper. That
- * has no leader epoch, so detection begins only with the first fetched message.
+ * Allows skips and repeats after a truncation, if an owner may have started at an offset from ZooKeeper that points
+ * into the removed messages. Offsets in ZooKeeper have no leader epoch, so the owner can detect truncations only from
+ * its first fetched message on.
  * See docs/reference/delivery.md#when-a-truncation-goes-undetected.
  */
 export const truncatedOffsetFromZookeeper = exception(
@@ -103,8 +112,8 @@ export const truncatedOffsetFromZookeeper = exception(
 );
 
 /**
- * Allows skips and repeats after a recreation on old brokers, unless the members are sure to watch the topic in
- * ZooKeeper. Without topic ids, they keep the old offsets.
+ * Allows skips and repeats after a topic was recreated on brokers without topic ids. Members then miss the recreation,
+ * and keep their old offsets. This does not apply to members that are sure to watch the topic in ZooKeeper.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const recreationWithoutTopicIds = exception(
@@ -115,9 +124,9 @@ export const recreationWithoutTopicIds = exception(
 );
 
 /**
- * Allows repeats after a recreation on old brokers, if the owner has read the new topic at its old position.
- * Without topic ids, a fetch can be faster than the watch event from ZooKeeper. See `mayMisreadLog` for the rules that
- * this turns off.
+ * Allows repeats after a topic was recreated on brokers without topic ids, if the owner read the new topic from its
+ * position in the old topic. A fetch can return before ZooKeeper's watch event reports the recreation. See
+ * `mayMisreadLog` for the rules that this turns off.
  * See "A topic is deleted and created again" in docs/reference/delivery.md#what-may-be-repeated-or-lost.
  */
 export const fetchPrecedesNewsOfRecreation = exception(
@@ -125,7 +134,7 @@ export const fetchPrecedesNewsOfRecreation = exception(
     if (rewrite.cause !== 'recreation' || hasEpochsAndTopicIds(rules)) return false;
     const [first] = deliveries;
     if (first?.ownership === undefined || first.ownership.fromMs >= rewrite.atMs) return false;
-    // If the old position was 0, only a second start at 0 shows the early fetch.
+    // If the old position was 0, the only sign of such a fetch is that offset 0 was delivered twice.
     const hasStartedOver = deliveries.filter(({ offset }) => offset === 0).length > 1;
     return (
       first.offset > 0 || (hasStartedOver && !oldDeliveries.some((one) => one.ownership === first.ownership))
@@ -133,15 +142,17 @@ export const fetchPrecedesNewsOfRecreation = exception(
   },
 );
 
-/** How long a member relies on a broker's confirmation of a topic id, plus the time of a commit to its proxy. */
+/** How long a member trusts its last check of a topic's id, plus the time that a commit takes to reach the proxy. */
 const CONFIRMATION_MS = 1_100;
-/** The faults that can hold up a commit after its topic was confirmed, or lead to a stale confirmation. */
+/**
+ * The faults that can delay a commit after the member has checked the topic's id, or make that check return the old id.
+ */
 const DELAYS: readonly Fault['kind'][] = ['stall', 'slow', 'silence', 'isolate broker'];
 
 /**
- * Allows an old offset to be stored for a recreated topic, with the skips and repeats that follow, if it was sent
- * within 1.1 s of the recreation, or after a fault that delays requests or isolates a broker. A commit has no topic id,
- * so the member relies on its last check of the topic.
+ * Allows an offset of a deleted topic to be committed to the recreated topic, and allows the resulting skips and
+ * repeats. The commit must have been sent within 1.1 s of the recreation, or after a fault that delays requests or
+ * isolates a broker. A commit carries no topic id, so the member has to rely on its last check of the topic.
  * See "just before a commit" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const commitRacesWithRecreation = exception((history, log: RewrittenLog) => {
@@ -158,9 +169,9 @@ export const commitRacesWithRecreation = exception((history, log: RewrittenLog) 
 });
 
 /**
- * Allows skips and repeats after a recreation, if an owner has started at an offset of the old topic that it could not
- * recognise. Kafka before 0.10.2 keeps the offsets of a deleted topic, and with KRaft brokers, ZooKeeper has no topic
- * znode to compare its offsets with.
+ * Allows skips and repeats after a topic was recreated, if an owner started at an offset of the old topic and could not
+ * tell that the offset was stale. That happens in two cases. Kafka before 0.10.2 keeps the offsets of a deleted topic.
+ * With KRaft brokers, offsets in ZooKeeper cannot be compared with the topic's znode, because there is none.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) => {
@@ -171,9 +182,9 @@ export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) =
 });
 
 /**
- * Allows repeats after a recreation, if an owner has discarded an offset of the new topic that equals its own last
- * commit in the old one. Offsets have no topic id, so it cannot tell the two apart. See `mayMisreadLog` for the rules
- * that this turns off.
+ * Allows repeats after a topic was recreated, if an owner discarded a valid offset of the new topic because that offset
+ * equals the owner's last commit in the old topic. Offsets carry no topic id, so the owner cannot tell the two apart.
+ * See `mayMisreadLog` for the rules that this turns off.
  * See "equals a member's last commit" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrite }: RewrittenLog) => {
@@ -188,9 +199,9 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
 });
 
 /**
- * Allows repeats after a recreation, if a member that had subscribed to the old topic gets a partition at an offset of
- * the new one, and notices the recreation only then. Offsets have no topic id, so it must assume that this one is of the
- * old topic. From that member's start on, the partition's messages and stored offset may go back.
+ * Allows repeats, and a lower stored offset, once a member has taken over a partition of a recreated topic and notices
+ * the recreation only then. The member must have subscribed to the old topic. It finds a valid offset of the new topic,
+ * but offsets carry no topic id, so the member must assume that the offset belongs to the old topic.
  * See "before it has noticed" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerNoticesRecreationLate = exception(
@@ -217,8 +228,8 @@ export const newOwnerNoticesRecreationLate = exception(
 );
 
 /**
- * After a truncation, allows `auto.offset.reset` to skip messages unless it is `smallest`. It applies if the member's
- * position is beyond the end of the log.
+ * After a truncation, allows `auto.offset.reset` to skip messages, unless it is set to `smallest`. A member falls back
+ * on that setting if the truncation leaves its position beyond the end of the log.
  * See docs/reference/delivery.md#when-a-truncation-goes-undetected.
  */
 export const resetAfterTruncation = exception(
@@ -226,9 +237,9 @@ export const resetAfterTruncation = exception(
 );
 
 /**
- * Allows a member to skip the first messages of a recreated topic, unless it has read the old one and owned the
- * partition since before the recreation. The offsets were deleted with the topic, and a member that starts later can
- * miss the change.
+ * Allows a member to skip the first messages of a recreated topic. The stored offsets were deleted with the old topic,
+ * and a member that gets the partition later may not notice the recreation. This does not apply to a member that read
+ * the partition before the recreation and has owned it ever since.
  * See docs/reference/delivery.md#no-stored-offset and docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerMissesRecreation = exception(
@@ -248,12 +259,15 @@ function hasEpochsAndTopicIds({ kafka }: Rules): boolean {
   return isSince(kafka, '3.9');
 }
 
-/** Where an owner may find its offset. In a migration, that can be either store. */
+/** The store from which an owner may have read its start offset. During a migration, that can be ZooKeeper or Kafka. */
 function storeOf({ membership, store }: Rules): Rules['store'] {
   return membership === 'migrating' ? 'dual' : store;
 }
 
-/** Whether a member that owned the partition after the rewrite had started at a position among the removed messages. */
+/**
+ * Whether any member that owned the partition after the truncation or recreation had started at a position that points
+ * into the removed messages.
+ */
 function hasOwnerFromOldLog(log: RewrittenLog): boolean {
   return log.partition.ownerships.some(
     (one) => one.toMs > log.rewrite.atMs && log.isOld(one.position, log.startChosenMs(one)),

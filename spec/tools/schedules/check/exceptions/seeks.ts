@@ -1,4 +1,4 @@
-/** Exceptions to "seeks take effect". */
+/** Cases in which the checker relaxes its rule "seeks take effect". */
 import { exception } from '../Exception';
 import type { Commit, Seek } from '../PartitionHistory';
 
@@ -13,18 +13,20 @@ export const keysOvertakeAfterSeek = exception(
 );
 
 /**
- * If a seek was called before its ownership began, takes the stored offset as that owner's start, and lets the seek
- * skip from there.
- * Limit of the measurement: a seek that has waited for the rebalance moves the position before the start is recorded.
+ * If a member called a seek before it owned the partition, assumes that the member started at the stored offset, and
+ * allows the seek to skip the messages from that offset on.
+ * Limit of the measurement: such a seek waits for the rebalance, and moves the position before the history records the
+ * member's start position.
  */
 export const seekBeforeOwnershipIsRecorded = exception(
   (_history, { ownership, calledMs }: Seek) => ownership !== undefined && calledMs < ownership.fromMs,
 );
 
 /**
- * Takes a commit to ZooKeeper for refused if it got no response, and its session had reconnected before it arrived.
- * Limit of the measurement: ZooKeeper refuses a write on a connection that the session has left, and may close that
- * connection instead of responding.
+ * Treats a commit to ZooKeeper as refused if it got no response, and the session had moved to a new connection before
+ * the commit arrived.
+ * Limit of the measurement: ZooKeeper refuses a write on a session's old connection, but may close that connection
+ * instead of responding, so the history shows no refusal.
  */
 export const commitOnFormerConnection = exception((history, commit: Commit) => {
   const { member, store, outcome, sentMs, arrivedMs } = commit;

@@ -1,13 +1,16 @@
-/** Exceptions to "no call holds up a rebalance". Each allows a seek or commit to last until the drain timeout. */
+/**
+ * Cases in which the checker relaxes its rule "no call holds up a rebalance". Each allows a seek or commit to be still
+ * pending at the drain timeout, when a rebalance stops waiting for the application's work.
+ */
 import { CALL_LIMIT_MS, type Call } from '../calls';
 import { exception } from '../Exception';
 import { TRANSIT_MS } from '../History';
 import { realServerSlackMs } from './measurement';
 
 /**
- * Allows a call to outlast the drain timeout if it began less than 350 ms before that.
- * Limit of the measurement: its requests may need that long, so this does not show that it was waiting for the
- * rebalance.
+ * Allows a seek or commit to outlast the drain timeout if the call began less than 350 ms before that timeout.
+ * Limit of the measurement: the call's requests alone may take that long, so there is no proof that the call was
+ * waiting for the rebalance.
  */
 export const callBeganJustBeforeTimeout = exception(
   (history, { atMs }: Call, timeoutMs: number) =>
@@ -15,8 +18,8 @@ export const callBeganJustBeforeTimeout = exception(
 );
 
 /**
- * Allows a call from a loop body to outlast the drain timeout if the rebalance has stopped waiting for it earlier. The
- * call then waits for the rebalance to end, and holds nothing up.
+ * Allows a seek or commit from a loop body to outlast the drain timeout, if the rebalance stopped waiting for that loop
+ * body before the timeout. The call then waits for the rebalance to end, and holds nothing up.
  * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const drainStopsWaitingForCaller = exception(
@@ -27,7 +30,7 @@ export const drainStopsWaitingForCaller = exception(
   },
 );
 
-/** The longest delay of a frame with which the requests of a call surely fit into `CALL_LIMIT_MS`. */
+/** The highest network delay per frame at which all requests of a call are sure to finish within `CALL_LIMIT_MS`. */
 const FAST_FRAME_MS = 5;
 
 /**
@@ -44,8 +47,8 @@ export const callWaitsOnSlowNetwork = exception((history, { member, request, atM
 });
 
 /**
- * Allows a call to outlast the drain timeout if the member or a server had a fault during it, or in the session timeout
- * before it.
+ * Allows a seek or commit to outlast the drain timeout if the member or a server had a fault during the call, or up to
+ * one session timeout before the call.
  * Limit of the measurement: the history does not show whether the call was waiting for a response or for the rebalance.
  */
 export const callWaitsDuringFault = exception((history, { member, atMs }: Call, timeoutMs: number) =>

@@ -1,4 +1,7 @@
-/** Exceptions to "commits are stored". */
+/**
+ * Cases in which the checker relaxes its rule "commits are stored". By that rule, `commitOffsets` stores its positions
+ * before it resolves, and nothing else is stored unless automatic commits are on.
+ */
 import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
 import { topicOf } from '../History';
@@ -13,14 +16,14 @@ import type { RequestedCommit } from '../RequestedCommit';
 import { refusedSeekBefore } from './repeats';
 
 /**
- * On real servers, counts a commit request that is recorded up to 350 ms after its call has resolved.
+ * On real servers, accepts a commit request that is recorded up to 350 ms after `commitOffsets` has resolved.
  * Limit of the measurement: a real proxy runs in another process than the member, and may record a request late.
  */
 export const realProxyDelayMs = tolerance(({ rules }) => (rules.slackMs > 0 ? CALL_LIMIT_MS : 0));
 
 /**
- * Allows a call to resolve if its member has stored a higher offset during the call. Commits that overlap are merged,
- * and only the highest offset is stored.
+ * Allows `commitOffsets` to resolve without storing its offset, if the member stored a higher offset during the call.
+ * Overlapping commits are merged, and only the highest offset is stored.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const higherOffsetStoredDuringCall = exception(
@@ -29,8 +32,8 @@ export const higherOffsetStoredDuringCall = exception(
 );
 
 /**
- * Allows a call to resolve without a request, if it overlaps a later call whose higher offset is the stored one. The
- * two are merged, and an offset that is already stored needs no request.
+ * Allows `commitOffsets` to resolve without sending a request, if a later, overlapping call asks for a higher offset
+ * that is already stored. The two calls are merged, and an offset that is already stored needs no request.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const laterCallStoredHigherOffset = exception(
@@ -48,8 +51,8 @@ export const laterCallStoredHigherOffset = exception(
 );
 
 /**
- * Allows a call to resolve if the member has sought during the call, and a position from after that seek is stored
- * instead. The later commit wins, even with a lower offset.
+ * Allows `commitOffsets` to resolve without storing its offset, if the member did a seek during the call, and a
+ * position from after that seek is stored instead. The later commit wins, even with a lower offset.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const positionAfterSeekReplacesCommit = exception(
@@ -64,9 +67,9 @@ export const positionAfterSeekReplacesCommit = exception(
 );
 
 /**
- * Allows a call to resolve although another offset is stored, if its position is the one that the member last stored,
- * or read at its start. It sends no request then, so it does not notice that another member has since committed, as
- * after a lost session.
+ * Allows `commitOffsets` to resolve although a different offset is stored, if the member believes that the requested
+ * offset is stored already: it last committed that offset, or read it when it got the partition. The member then sends
+ * no request, and so does not notice if another member has committed since, as after a lost session.
  * See docs/reference/offsets.md#commit-offsets-manually.
  */
 export const memberStoredOffsetBefore = exception(
@@ -75,7 +78,8 @@ export const memberStoredOffsetBefore = exception(
 
 /**
  * Allows `commitOffsets()` without arguments to store nothing, if the position is below the stored offset and the
- * member has not sought since. A lower offset is ignored, and only a listed one causes a warning.
+ * member has done no seek since that offset was stored. A member ignores a lower offset, and warns only if the
+ * application passed that offset explicitly.
  * See docs/reference/offsets.md#commit-offsets-manually.
  */
 export const positionIsBelowStoredOffset = exception((_history, commit: RequestedCommit) => {
@@ -88,9 +92,9 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
 });
 
 /**
- * Allows `commitOffsets()` without arguments to store nothing, if a refused seek has made the member start below the
- * stored offset, and its position is still below that. A lower offset is ignored, and only an accepted seek lifts that
- * rule.
+ * Allows `commitOffsets()` without arguments to store nothing, if a rejected seek made the member restart below the
+ * stored offset, and the member's position is still below the stored offset. A member commits a lower offset only after
+ * a successful seek.
  * See docs/reference/offsets.md#commit-offsets-manually and "the refused seek" in
  * docs/reference/offsets.md#start-at-another-position.
  */
@@ -105,7 +109,10 @@ export const refusedSeekLeavesHigherOffset = exception(
     seekOf(partition, owner, call.endMs) === undefined,
 );
 
-/** The stored offset as the caller knows it: its own last commit, or else the committed offset at which it started. */
+/**
+ * The offset that the calling member believes to be stored: its own last commit, or else the committed offset at which
+ * it started to read the partition.
+ */
 function lastKnownToCaller({
   owner,
   sent,
@@ -116,8 +123,9 @@ function lastKnownToCaller({
 }
 
 /**
- * Allows `commitOffsets` to ignore a listed offset if the member has warned of that, in this call or an earlier one. It
- * ignores an offset below the stored one, and warns only once per partition.
+ * Allows `commitOffsets` to ignore an explicitly passed offset, if the member has logged a warning about an ignored
+ * commit for that partition, in this call or an earlier call. A member ignores an offset below the stored offset, and
+ * warns only once per partition.
  * See docs/reference/offsets.md#commit-offsets-manually.
  */
 export const commitIgnoredWithWarning = exception(
@@ -129,8 +137,8 @@ export const commitIgnoredWithWarning = exception(
 );
 
 /**
- * Allows `commitOffsets` to ignore a position among the messages that a truncation or recreation has removed. It would
- * skip the new messages with those offsets.
+ * Allows `commitOffsets` to ignore a position that points into messages that a truncation or recreation has removed.
+ * Committing that position would skip the new messages that reuse those offsets.
  * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
  */
 export const commitOfLostMessages = exception(
@@ -147,8 +155,8 @@ export const commitOfLostMessages = exception(
 );
 
 /**
- * Allows `commitOffsets` to ignore a position that the member has reached by reading a recreated topic from its old
- * offset. When it detects the recreation, it discards that position and starts over.
+ * Allows `commitOffsets` to ignore a position that the member reached by reading a recreated topic from its offset in
+ * the old topic. When the member detects the recreation, it discards that position and starts over.
  * See docs/reference/delivery.md#recreated-topic.
  */
 export const commitOfUndetectedRecreation = exception((history, { partition, call }: RequestedCommit) => {
@@ -164,9 +172,10 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
 });
 
 /**
- * Without automatic commits, allows a member to commit, unasked, the offset that is stored as far as it can know: one
- * that was not refused, and that neither the member itself nor an earlier owner has replaced. It renews that offset so
- * that Kafka does not expire it, and a migrating member stores it again with its mark.
+ * Without automatic commits, allows a member to commit an offset that the application has not asked for, if the member
+ * has reason to believe that this offset is already stored. That requires an earlier commit of the offset that was not
+ * refused, and that neither this member nor an earlier owner has overwritten. A member commits the stored offset again
+ * to keep Kafka from expiring it, or to add a migration mark.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffset = exception(
@@ -192,8 +201,8 @@ export const renewalRepeatsOffset = exception(
 );
 
 /**
- * Without automatic commits, allows a migrating member to commit -1, unasked. That stores the migration mark for a
- * partition without an offset, and all clients read it as no offset.
+ * Without automatic commits, allows a migrating member to commit -1 although the application has not asked for it. Such
+ * a commit stores the migration mark for a partition that has no offset, and all clients read -1 as "no offset".
  * See docs/reference/migrating.md#starting-without-zookeeper.
  */
 export const markWithoutOffset = exception(
@@ -201,8 +210,8 @@ export const markWithoutOffset = exception(
 );
 
 /**
- * Without automatic commits, allows a member to commit unasked after a truncation or recreation. It moves back a stored
- * offset whose messages the brokers have lost.
+ * Without automatic commits, allows a member to commit after a truncation or recreation, although the application has
+ * not asked for it. The member lowers a stored offset that points into messages that the brokers have lost.
  * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
  */
 export const memberMovesLostOffsetBack = exception(
@@ -210,10 +219,10 @@ export const memberMovesLostOffsetBack = exception(
 );
 
 /**
- * Without automatic commits, accepts any offset that a member commits during a `commitOffsets()` that it called without
- * partitions.
- * Limit of the measurement: that call waits for the rebalance, and the history does not show which positions it then
- * commits.
+ * Without automatic commits, accepts any offset that a member commits during `commitOffsets()`, if the member owned no
+ * partitions when the call began.
+ * Limit of the measurement: such a call waits for the rebalance, and the history does not show which positions the call
+ * then commits.
  */
 export const commitWaitsForPartitions = exception((history, { member, sentMs }: Commit) =>
   history.of(member, 'call').some(({ id, request, atMs }) => {

@@ -1,4 +1,7 @@
-/** Exceptions to "what stays goes on" that let a message wait for an idle stream, and to "partitions take turns". */
+/**
+ * Cases in which the checker allows a message to wait in the log although its stream is idle (rule "what stays goes
+ * on"), or relaxes the rule "partitions take turns".
+ */
 import { type Fault } from '../../plan/Schedule';
 import { exception, tolerance } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
@@ -9,8 +12,8 @@ import { timesWithoutDelivery } from '../timesWithoutDelivery';
 const LONGEST_FETCH_MS = 2_000;
 
 /**
- * Allows the first message of an ownership, or after a seek, to wait for any time. The member must first call its
- * listener, and look up the partition's leader and position.
+ * Sets no time limit for the first message after a member gets a partition or seeks. The member must first call its
+ * rebalance listener, and look up the partition's leader and the start position.
  * See docs/reference/brokers.md#finding-leaders.
  */
 export const firstMessageWaitsForLeader = exception(
@@ -23,12 +26,16 @@ export const firstMessageWaitsForLeader = exception(
  */
 export const batchFillsUpMs = tolerance((history, member: string) => history.traitsOf(member)?.fillMs ?? 0);
 
-/** How long a renewal may hold a message: a second for its read, and one for its write. */
+/**
+ * How long the renewal of a stored offset may delay a message: one second to read the offset, and one to commit it
+ * again.
+ */
 const LONGEST_HOLD_MS = 2_000;
 
 /**
- * With manual commits to Kafka, allows a message to wait while its member has commits in flight, for up to 2 s. It
- * waits for the renewal of its offset, which may wait for another commit, including the ZooKeeper half of a dual one.
+ * With manual commits to Kafka, allows a message to wait for up to 2 s while the member has commits in flight. A
+ * message is held back while the member renews the partition's stored offset. That renewal may in turn wait for another
+ * commit, including the write to ZooKeeper of a dual commit.
  * See docs/reference/offsets.md#committing-through-another-client.
  */
 export const renewalHoldsMessageMs = tolerance((history, member: string, { fromMs, toMs }: Period) => {
@@ -43,9 +50,9 @@ export const renewalHoldsMessageMs = tolerance((history, member: string, { fromM
 });
 
 /**
- * After a stream was busy, allows its messages to wait for as long as it was busy in the last 2 s. While its queue is
- * full, fetches leave out its partitions and wait longer and longer for others, and the last of them is still in
- * flight.
+ * After a stream was busy, allows its messages to wait for as long as the stream was busy in the last 2 s. While a
+ * stream's queue is full, fetches omit its partitions, and each fetch waits longer at the broker for messages of other
+ * partitions. The last such fetch may still be in flight when the stream becomes idle.
  * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const fetchOmitsBusyStreamMs = tolerance((_history, busy: readonly Period[]) => {
@@ -54,8 +61,9 @@ export const fetchOmitsBusyStreamMs = tolerance((_history, busy: readonly Period
 });
 
 /**
- * Allows a message to wait until the application has got its stream, and then for as long again, up to 2 s. A partition
- * can start before `createMessageStreams` resolves. Its queue then fills up, and the fetch in flight leaves it out.
+ * Allows a message to wait until the application has received the stream, and then for the same time again, but at most
+ * 2 s more. A member can start to fetch a partition before `createMessageStreams` resolves. The stream's queue then
+ * fills up, so the fetch in flight omits the partition.
  * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const fetchOmitsUnreadStreamMs = tolerance(
@@ -71,8 +79,8 @@ export const fetchOmitsUnreadStreamMs = tolerance(
 );
 
 /**
- * Allows a message to wait if its partition was paused, delayed by `notBefore` or without a loop during the wait, or up
- * to 2 s before it. A fetch that has left out the partition may be in flight for that long.
+ * Allows a message to wait if its partition was paused, was delayed by `notBefore`, or had no loop reading it. That may
+ * have been during the wait or up to 2 s earlier, because a fetch that omits the partition can be in flight for 2 s.
  * See docs/reference/offsets.md#pause-and-resume, docs/reference/streams.md#delays and
  * docs/reference/configuration.md#fetchwaitmaxms.
  */
@@ -82,7 +90,10 @@ export const applicationWantsNoMessages = exception((history, owner: Ownership, 
   ),
 );
 
-/** The faults that cause rebalances or occupy a stream, but keep no message from the member. */
+/**
+ * The faults that cause rebalances or keep a stream busy, but do not disturb fetches, and so do not excuse a late
+ * message.
+ */
 const HARMLESS_TO_FETCHES: readonly Fault['kind'][] = [
   'join',
   'leave',
@@ -106,8 +117,9 @@ export const fetchWaitsAfterFault = exception((history, member: string, { fromMs
 );
 
 /**
- * Allows a message to wait while a connection attempt of its member is timing out because all addresses of a server
- * were bad. The member does not try a silent address again before that, even if it has recovered.
+ * Allows a message to wait while the member is stuck in a connection attempt because all addresses of a server were
+ * bad. Until the attempt times out, the member does not retry an address that gave no answer, even if that address
+ * works again.
  * See docs/reference/brokers.md#names-and-addresses.
  */
 export const fetchWaitsForSilentAddress = exception((history, member: string, { fromMs, toMs }: Period) =>
@@ -123,8 +135,9 @@ const ADDRESSES_PER_NAME = 3;
 const ALL_TRIED_MS = 1_000;
 
 /**
- * The connections that have timed out at a silent address, while the member found the other addresses bad, too. One
- * address always works, so this takes a change of that address during the attempt.
+ * Returns the connection attempts that timed out at an address that gave no answer, while the member found the server's
+ * other addresses bad, too. One of a server's addresses always works, so this happens only if the schedule changes the
+ * working address during the attempt.
  */
 export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent connection closed'>[] {
   return history.all('silent connection closed').filter(({ member, port, sinceMs, atMs }) => {
@@ -137,8 +150,9 @@ export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent
 }
 
 /**
- * With room for only one fetch per partition, allows a partition to deliver a quarter as much as another, instead of
- * half. It cannot fetch ahead, and each of its fetches waits for that of an idle stream on the same broker.
+ * If a member has memory for only one fetch per partition, allows a partition to deliver only a quarter as much as
+ * another partition, instead of the usual half. The member cannot prefetch, and each fetch for the partition has to
+ * wait for an idle stream's fetch from the same broker.
  * See docs/reference/streams.md#fairness-between-partitions.
  */
 export const littleMemoryAllowsUnevenTurns = exception(
