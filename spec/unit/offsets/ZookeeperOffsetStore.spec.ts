@@ -58,6 +58,18 @@ it('stores nothing for a topic that is found to be recreated just before the wri
   expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
 });
 
+it('stores nothing for a topic that was recreated while the check of the ownership was waiting', async () => {
+  const { fake } = make();
+  const identity = new TopicIdentity();
+  let isRecreated = false;
+  const assertOwned = (): Promise<void> => Promise.resolve().then(() => void (isRecreated = true));
+  const confirmTopics = (): Promise<void> =>
+    Promise.resolve(isRecreated ? identity.report('replaced') : undefined);
+  const store = new ZookeeperOffsetStore(fake.session, paths, undefined, assertOwned);
+  const errors = await store.write([{ ...at, nextOffset: 17, identity }], { confirmTopics });
+  expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
+});
+
 it('writes as many positions as possible, and returns the errors of the others', async () => {
   const { fake, store } = make();
   const refusal = new ConnectorError('NO_AUTH', 'no');
