@@ -152,10 +152,11 @@ export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent
 /**
  * If a member has memory for only one fetch per partition, allows a partition to deliver only a quarter as much as
  * another partition, instead of the usual half. The member cannot prefetch, and each fetch for the partition has to
- * wait for an idle stream's fetch from the same broker.
+ * wait for an idle stream's fetch from the same broker. That wait is the same however fast the stream is. So with
+ * unordered `forEachBatch`, the fastest loop, an eighth is enough, which is one fetch.
  * See docs/reference/streams.md#fairness-between-partitions.
  */
-export const littleMemoryAllowsUnevenTurns = exception(
-  (history, member: string, share: number) =>
-    history.traitsOf(member)?.hasLittleMemory === true && share >= 1 / 4,
-);
+export const littleMemoryAllowsUnevenTurns = exception((history, member: string, share: number) => {
+  const { hasLittleMemory = false, loop, order } = history.traitsOf(member) ?? {};
+  return hasLittleMemory && share >= (loop === 'forEachBatch' && order === 'none' ? 1 / 8 : 1 / 4);
+});
