@@ -90,7 +90,7 @@ function fetchRequest(group: string, topic: string, partition: number): Request<
     apiVersion: 1,
     body: body.toBuffer(),
     read: (response) => {
-      if (response.int32() !== 1) return null; // Kafka 3.9 lists no topics if it is not the coordinator
+      if (response.int32() !== 1) return null; // a 3.9 broker that is not the coordinator lists no topics
       response.string();
       response.int32(); // one partition
       response.int32();

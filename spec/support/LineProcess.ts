@@ -30,7 +30,7 @@ export class LineProcess {
   readonly #child: ChildProcessWithoutNullStreams;
   /** The child's latest log output: all of stderr, and the stdout lines for which `onLine` returned `false`. */
   readonly #log: string[] = [];
-  /** A shell that kills the child if this process ends while the child is suspended. See `guard`. */
+  /** A shell that kills the child if the parent exits while the child is suspended. See `guard`. */
   #guard: ChildProcess | null = null;
   #end: string | null = null;
 
@@ -80,13 +80,13 @@ export class LineProcess {
     this.#child.stdin.write(`${line}\n`);
   }
 
-  /** Kills the process immediately, even if it is stopped. */
+  /** Kills the child immediately, even if it is suspended. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.exited;
   }
 
-  /** Suspends the process, like a suspended machine. */
+  /** Suspends the child with SIGSTOP, to simulate a machine that is suspended. */
   pause(): void {
     if (this.#guard !== null || this.hasExited) return;
     this.guard();
@@ -94,8 +94,8 @@ export class LineProcess {
   }
 
   /**
-   * Call this before the child suspends itself with SIGSTOP. A suspended child does not notice the end of its stdin, so
-   * this starts a shell that kills the child if this process ends before `resume`.
+   * Starts a shell that kills the child if the parent exits before calling `resume`. Call this before the child
+   * suspends itself with SIGSTOP: a suspended child cannot notice that its stdin has closed, and would never exit.
    */
   guard(): void {
     const guard = spawn('/bin/sh', ['-c', 'read line; kill -KILL "$1"', 'sh', String(this.pid)], {

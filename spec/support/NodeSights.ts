@@ -7,9 +7,15 @@ const PAUSE_MS = 2;
 
 /** Polls a znode on one ZooKeeper server, to find out when that server deleted the znode. */
 export class NodeSights implements AsyncDisposable {
-  /** `performance.now()` when the last request that still found the node was sent. The node disappeared later. */
+  /**
+   * When the last request that still found the znode was sent, by `performance.now()`. The znode was deleted after this
+   * time.
+   */
   presentAtMs = 0;
-  /** `performance.now()` of the first response without the node; 0 before that. The node disappeared earlier. */
+  /**
+   * When a response first showed that the znode was gone, by `performance.now()`, or 0 until then. The znode was
+   * deleted before this time.
+   */
   absentAtMs = 0;
   readonly #stopping = new AbortController();
   readonly #looking: Promise<void>;

@@ -22,20 +22,20 @@ export interface ReaderOptions {
 export interface Reader extends AsyncDisposable {
   readonly member: LocalMember;
   readonly read: ReadOn;
-  /** Resolves after this many messages, and fails if there are more. */
+  /** Resolves with the messages once `count` of them have been read. Rejects if more than `count` have been read. */
   untilRead(count: number): Promise<readonly Message[]>;
   untilErrors(count: number): Promise<ReadOn['errors']>;
   /** Resolves when the member reports `end` as both its position and the partition's high watermark. */
   untilAtEnd(end: number): Promise<void>;
 }
 
-/** One broker of a release and that release's own producers, for specs about single messages. */
+/** Runs a single real broker and JVM producers of the same Kafka release, for specs that check individual messages. */
 export class OneBroker implements AsyncDisposable {
   readonly cluster: RealCluster;
-  /** A producer written for the specs, used to look up offsets and to write data that no correct producer would. */
+  /** The specs' own producer. It looks up offsets, and can write data that no correct producer would send. */
   readonly asking: Producer;
   readonly zookeeper: ZookeeperAdmin;
-  /** The JVM producers, by their options as JSON. */
+  /** The JVM producers, keyed by the JSON of their options. */
   readonly #producers = new Map<string, Promise<JvmProducer>>();
   #topics = 0;
 
@@ -66,7 +66,7 @@ export class OneBroker implements AsyncDisposable {
     return topic;
   }
 
-  /** Returns a producer of the broker's release. Calls with the same options share one producer. */
+  /** Returns a JVM producer of the same Kafka release as the broker. Calls with the same options share one producer. */
   producer(options: Omit<JvmProducerOptions, 'kafka' | 'brokers'> = {}): Promise<JvmProducer> {
     const { kafka, brokers } = this.cluster;
     const name = JSON.stringify(options);

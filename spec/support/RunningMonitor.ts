@@ -15,7 +15,7 @@ export interface Reply {
 /** The server-sent events that one client, acting as a browser page, has received from the monitor. */
 export interface EventFeed extends Disposable {
   readonly received: { readonly [Name in keyof Events]: Events[Name][] };
-  /** Waits until the latest event of this name is as expected. */
+  /** Waits until the latest event with this name satisfies `isRight`, and resolves with its data. */
   until<Name extends keyof Events>(
     name: Name,
     isRight?: (data: Events[Name]) => boolean,
@@ -23,7 +23,7 @@ export interface EventFeed extends Disposable {
   untilGroup(isRight?: (view: GroupView) => boolean): Promise<GroupView>;
 }
 
-/** `zkconsumer monitor` in this process, on a free port. */
+/** Runs `zkconsumer monitor` in this process, by default on a free port. */
 export class RunningMonitor implements AsyncDisposable {
   readonly command: RunningCommand;
   readonly url: string;

@@ -5,8 +5,9 @@ export function holdUp(ms: number): void {
 }
 
 /**
- * Counts the pieces of work done between two turns of the event loop. If each piece takes a fixed minimum time, a spec
- * can assert an upper limit on any machine, because a slower machine only lowers the count.
+ * Measures how long work blocks the event loop, by counting the units of work (calls to `add`) between two turns of the
+ * loop. If each unit takes a fixed minimum time, a slower machine can only lower the count, so a spec can assert an
+ * upper limit on any machine.
  */
 export class TurnMeter implements Disposable {
   /** The highest number of `add` calls between two turns of the event loop. */

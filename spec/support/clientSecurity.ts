@@ -12,7 +12,10 @@ export interface Access {
 
 const MECHANISMS: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
-/** TLS alone, and each of the `MECHANISMS` with and without TLS. These need brokers that support SASL. */
+/**
+ * The ways to connect that the specs cover: TLS without SASL, and each SASL mechanism with and without TLS. The brokers
+ * must support SASL.
+ */
 export const ALL_ACCESSES: readonly Access[] = [
   { protocol: 'SSL' },
   ...MECHANISMS.map((mechanism) => ({ protocol: 'SASL_PLAINTEXT', mechanism }) as const),

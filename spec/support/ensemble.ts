@@ -29,7 +29,10 @@ export function rolesOf({ zookeeperServers }: Pick<TestCluster, 'zookeeperServer
   );
 }
 
-/** The numbers of the servers that have a connection of this session, once per connection. */
+/**
+ * Returns the numbers (from 1) of the servers to which this ZooKeeper session is connected. A server is listed once for
+ * each connection.
+ */
 export async function serversWith({ zookeeperServers }: TestCluster, sessionId: string): Promise<number[]> {
   const counts = await Promise.all(
     zookeeperServers.map(async (server) => (await connectionsOf(server, sessionId)).length),
@@ -37,7 +40,7 @@ export async function serversWith({ zookeeperServers }: TestCluster, sessionId: 
   return counts.flatMap((count, index) => new Array<number>(count).fill(index + 1));
 }
 
-/** The session timeout that the servers granted. Real ones grant at least six seconds by default. */
+/** Returns the timeout that ZooKeeper granted to this session. By default, real servers grant at least 6 s. */
 export async function timeoutOf(cluster: TestCluster, sessionId: string): Promise<number> {
   const session = (await cluster.sessions()).find(({ id }) => id === sessionId);
   if (session === undefined) throw new Error(`session ${sessionId} has no connection`);

@@ -33,14 +33,17 @@ export async function connectionsOf(
   return lines.filter((line) => line.includes(`sid=${sessionId},`));
 }
 
-/** The paths whose data the session watches on this server, sorted. Servers do not list watches of children. */
+/**
+ * Returns the sorted paths on which the session has a data watch on this server. Child watches are not included,
+ * because `wchp` does not list them.
+ */
 export async function dataWatchesOf(
   server: { readonly host: string; readonly port: number },
   sessionId: string,
 ): Promise<string[]> {
   const paths: string[] = [];
   let path = '';
-  // A line with a path is followed by one line per session, which starts with a tab.
+  // `wchp` prints each path on its own line, followed by one indented line for each session that watches the path.
   for (const line of (await fourLetterWord(server, 'wchp')).split('\n')) {
     if (line.startsWith('/')) path = line;
     else if (line.trim() === sessionId) paths.push(path);

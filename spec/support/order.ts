@@ -1,8 +1,8 @@
 let last = 0;
 
 /**
- * Returns the next sequence number. All parts of this process share the counter, so that a spec can compare when a
- * member got a message, emitted an event and sent a request through a proxy, even within a millisecond.
+ * Returns the next number of a process-wide counter. Received messages, emitted events and proxied requests are all
+ * stamped with these numbers, so that a spec can tell their order even within one millisecond.
  */
 export function nextInOrder(): number {
   last += 1;

@@ -72,7 +72,7 @@ export function attemptsOf(
   return attempts;
 }
 
-/** A member's ZooKeeper requests for one partition within a span. */
+/** Finds the ZooKeeper requests that a member sent for one partition during a rebalance. */
 export class PartitionTrace {
   readonly #records: readonly ZookeeperRecord[];
   readonly #owner: string;
@@ -93,9 +93,12 @@ export class PartitionTrace {
   }
 
   /**
-   * The first request that the member sends to release the partition: usually a read of the owner node, which precedes
-   * the delete. Use this request to check that the member waited for the response to its commit. The delete cannot show
-   * that, because it waits for the read, and ZooKeeper always answers the read after the commit.
+   * The first request that the member sends to release the partition. This is usually the `exists` check that precedes
+   * the deletion of the owner node.
+   *
+   * Use this request, not the delete, to verify that the member waited for the response to its commit. ZooKeeper
+   * answers requests in order, so the delete would follow that response even if the member had waited only for
+   * `exists`.
    */
   get releaseBegin(): ZookeeperRecord {
     const first = this.#records.find(

@@ -75,7 +75,7 @@ export async function storedOffset(
   return node?.data?.toString() ?? null;
 }
 
-/** A member of any kind. */
+/** A group member, running any client, that reports which partitions it owns. */
 export interface OwningMember {
   readonly consumerId: string;
   /** Thread ids by "topic/partition", as reported by the member. */

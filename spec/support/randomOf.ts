@@ -1,7 +1,8 @@
 import { RandomNumbers } from '../../lib/testing/util/RandomNumbers';
 
 /**
- * Returns a random generator with a seed (mulberry32), so that failures can be repeated, unless they depend on timing.
+ * Returns a seeded random number generator (mulberry32). The seed lets a spec reproduce a failure, unless the failure
+ * depends on timing.
  */
 export function randomOf(seed: number): () => number {
   const numbers = new RandomNumbers(seed);

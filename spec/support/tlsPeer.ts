@@ -4,7 +4,7 @@ import { connect, createServer, type TlsOptions } from 'node:tls';
 import { resolveConfig } from '../../lib/config/resolveConfig';
 
 export interface Handshake {
-  /** The name in the client's certificate, or "nobody" if the server could not verify one. */
+  /** The common name in the client's certificate, or "nobody" if the certificate was missing or not trusted. */
   readonly client: string;
   readonly version: string | null;
   readonly cipher: string;

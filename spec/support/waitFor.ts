@@ -8,8 +8,8 @@ import { inspect } from 'node:util';
 export const WAIT_LIMIT_MS = 30_000;
 
 /**
- * The time that a busy machine may add to any duration. If a spec asserts that something does not wait, the wrong
- * behaviour must take much longer than this.
+ * The slack that specs add to a time limit, to allow for a busy machine. A spec that uses this limit to prove that a
+ * call does not wait must make the unwanted wait much longer than this.
  */
 export const BUSY_MS = 10_000;
 

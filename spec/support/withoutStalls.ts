@@ -1,6 +1,9 @@
 import { clusterKind } from './cluster/clusterKinds';
 
-/** The most that the patched clocks advance between two readings. The rest of a longer gap counts as a stall. */
+/**
+ * The patched clocks advance by at most this much between two readings. Any time beyond that is treated as a stall of
+ * the process, and is left out.
+ */
 const MAX_STEP_MS = 50;
 const READ_EVERY_MS = 10;
 
@@ -10,10 +13,12 @@ export function realMs(): number {
 }
 
 /**
- * Makes `performance.now()` and `Date.now()` leave out the time in which this process does not get to run, for the
- * tests of the file or describe block. Otherwise, a busy machine can expire a short session that a test needs alive.
- * Time spent in `blockEventLoop` is also left out, but time spent in `holdUp` counts. With real servers, which have
- * their own clocks, this function does nothing.
+ * Patches `performance.now()` and `Date.now()` so that they stand still while this process is stalled. Otherwise, a
+ * busy machine could expire a short session that a test needs to keep alive. The patch applies to the tests of the
+ * current file or describe block.
+ *
+ * Sleeping in `blockEventLoop` counts as a stall. Spinning in `holdUp` does not, because it keeps reading the clock.
+ * With real servers, which have their own clocks, this function does nothing.
  *
  * Call this after `useCluster`, so that the cluster has stopped before the clocks jump back to the real time.
  */

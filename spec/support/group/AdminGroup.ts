@@ -10,7 +10,10 @@ export const HOUR_MS = 3_600_000;
 
 let made = 0;
 
-/** A group for specs of the admin commands. Each of its three partitions has ten messages, 10 to 1 hours old. */
+/**
+ * A group for specs of the admin commands. Its topic has three partitions with ten messages each. The messages'
+ * timestamps are an hour apart, from ten hours ago to one hour ago.
+ */
 export class AdminGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   readonly nowMs = Date.now();
   readonly #inKafka = new GroupOffsets(this.cluster.brokers, this.name);

@@ -72,8 +72,8 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
   }
 
   /**
-   * Like `joinAndCommit`, but then switches the group to the coordinator, where the member reads and commits two more
-   * messages of each partition.
+   * Calls `joinAndCommit`, and then migrates the group from ZooKeeper to the coordinator. Afterwards the member reads
+   * and commits two more messages from each partition.
    */
   async joinAndSwitch(): Promise<LocalMember> {
     const member = await this.joinAndCommit();

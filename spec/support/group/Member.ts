@@ -7,7 +7,10 @@ export type GroupKind = 'coordinator' | 'zookeeper';
 /** A group member that runs any Kafka client. Disposal stops the member, even if the cluster is gone. */
 export interface Member extends Receiver, AsyncDisposable {
   readonly messages: readonly (Delivered & { readonly threadId?: string })[];
-  /** Each "topic/partition" that the member believes it owns, with the thread id if the member reports one. */
+  /**
+   * The partitions that the member believes it owns, as "topic/partition". If the client reports thread ids, this is a
+   * map from each partition to its thread id.
+   */
   readonly owned: readonly string[] | ReadonlyMap<string, string>;
   /**
    * The whole group's assignment (thread id by "topic/partition") as this member has computed it. Not every client

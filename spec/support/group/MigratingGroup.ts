@@ -8,7 +8,7 @@ import { TestGroup, type Cluster, type TestGroupOptions } from './TestGroup';
 
 export type MigratingGroupOptions = Omit<TestGroupOptions, 'membership'>;
 
-/** The settings for each place where a group in ZooKeeper can have its offsets. */
+/** The settings that make a ZooKeeper group commit its offsets to ZooKeeper, to Kafka, or to both. */
 export const STORES = {
   zookeeper: { 'offsets.storage': 'zookeeper' },
   kafka: { 'offsets.storage': 'kafka', 'dual.commit.enabled': false },
@@ -19,9 +19,11 @@ export const STORES = {
 const SHORT_SESSION = { 'session.timeout.ms': 6_000, 'heartbeat.interval.ms': 500 };
 
 /**
- * A group under load that starts in ZooKeeper. Its members have `group.membership=migrating`, unless the spec sets
- * another value. `settle`, `kill` and `end` treat it as a ZooKeeper group or a coordinator group, depending on the
- * phase that `untilPhase` waited for last.
+ * A group for specs of the migration from ZooKeeper to the coordinator. A background producer writes to its topics.
+ * Members have `group.membership=migrating`, unless the spec sets another value.
+ *
+ * Call `untilPhase` after each change of phase, because it tells `settle`, `kill` and `end` whether to treat the group
+ * as a ZooKeeper group or as a coordinator group.
  */
 export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   readonly admin = new GroupAdmin(
@@ -64,8 +66,8 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   }
 
   /**
-   * Resolves when these members report this phase as their latest. The default is all migrating members that are
-   * present.
+   * Waits until `phase` is the latest migration phase that each of these members has reported. If no members are given,
+   * it waits for all migrating members that have not left.
    */
   async untilPhase(phase: MigrationPhase, ...members: readonly Member[]): Promise<void> {
     const migrating = members.length > 0 ? members : this.present.filter((one) => phasesOf(one).length > 0);

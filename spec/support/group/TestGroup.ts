@@ -49,7 +49,7 @@ export interface TestGroupOptions {
   /** The topics to create. Default: one new topic, whose number of partitions is `partitions`, or 4. */
   readonly topics?: Topics;
   readonly partitions?: number;
-  /** Whether the topics get a steady load from the start. */
+  /** Whether to start the load right away. The load is a background producer for each topic. */
   readonly load?: boolean | Pick<SteadyLoadOptions, 'pauseMs' | 'attemptMs'>;
   /**
    * An offset to store in ZooKeeper for each partition of the first topic, so that no member has to look up and store a
@@ -65,8 +65,8 @@ export interface TestGroupOptions {
 }
 
 /**
- * The options of a new member. By default it has one stream of the group's first topic. `name` becomes its consumer.id
- * and client.id.
+ * The options of a new member. By default, the member reads the group's first topic with one stream. `name` is used as
+ * both `consumer.id` and `client.id`.
  */
 export type JoinOptions<Options = LocalMemberOptions> = Partial<Omit<Options, 'group'>> &
   Reading & { readonly name?: string };
@@ -149,7 +149,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return Array.from({ length: this.#topics.get(this.topic) ?? 0 }, (_, partition) => partition);
   }
 
-  /** The addresses of the taps if the cluster has any, otherwise those of the brokers. */
+  /** The addresses of the test proxies (taps) in front of the brokers, or of the brokers if there are no proxies. */
   get bootstrapServers(): string {
     const { brokers, taps } = this.cluster;
     const tapped = taps?.all.map(({ proxy }) => proxy) ?? [];
@@ -206,14 +206,14 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     await this.until('messages in the new partitions', () => load?.countOf([total - 1]) !== 0);
   }
 
-  /** Adds a load from another producer. The group must receive its messages too. */
+  /** Registers a producer that the spec has started itself, so that the delivery checks expect its messages too. */
   addLoad(load: Load): void {
     this.#loads.push(load);
   }
 
   /**
-   * Stops expecting the messages produced so far, as a spec with `auto.offset.reset=latest` needs. The load is stopped
-   * while `first` runs, and then starts again.
+   * Excludes the messages produced so far from the delivery checks. Specs with `auto.offset.reset=latest` need this,
+   * because their members skip those messages. The background producers are paused while the callback `first` runs.
    */
   async countFromNow(first?: () => Promise<void>): Promise<void> {
     await this.#stopLoad();
@@ -325,7 +325,9 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     });
   }
 
-  /** Resolves when the offsets in ZooKeeper are the ends of the logs, as they are once all members have left. */
+  /**
+   * Waits until each offset committed to ZooKeeper equals the log end offset, as it should after all members have left.
+   */
   async untilStored(): Promise<void> {
     const ends = await this.ends();
     await this.until(`the offsets ${JSON.stringify([...ends])}`, async () => {
@@ -371,7 +373,10 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return { missing, repeated, wrong, errors: this.members.flatMap(({ errors }) => errors) };
   }
 
-  /** Like `flaws`, but all members also leave. A ZooKeeper group must then have no registrations and no owners. */
+  /**
+   * Like `flaws`, but also makes all members leave. For a ZooKeeper group, it then waits until all member registrations
+   * and owner nodes are gone.
+   */
   async end(ends?: Expectations['ends']): Promise<Flaws> {
     await this.#drain(ends);
     await Promise.all(this.present.map((member) => this.leave(member)));

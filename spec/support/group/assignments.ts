@@ -1,4 +1,4 @@
-/** What the members of a settled group must own, computed without the code under test. */
+/** Computes which partitions each member should own after a rebalance, without using the code under test. */
 import { LocalMember } from '../members/LocalMember';
 import { asText, rangeOf, roundRobinOf } from '../ownership';
 import { ownedBy, streamsOf, type Member, type Reading } from './Member';
@@ -33,7 +33,7 @@ export function agreeWith(owners: ReadonlyMap<string, string>, { members, strate
     const own = part((_, thread) => thread.startsWith(`${member.consumerId}-`));
     const threads = member instanceof LocalMember ? member.threads : member.owned;
     if (!('get' in threads)) return threads.toSorted().join() === [...own.keys()].sort().join();
-    // With `range`, a member computes only the topics that it reads.
+    // With `range`, a member computes the assignment only for the topics that it subscribes to.
     const known = part((at) => strategy !== 'range' || streamsOf(reading, at.replace(/\/\d+$/, '')) > 0);
     return asText(threads) === asText(own) && asText(member.assigned ?? known) === asText(known);
   });

@@ -1,4 +1,7 @@
-/** Helpers that put one member of each kind through the same fault at the same time. Each member has its own group. */
+/**
+ * Helpers for specs that expose several kinds of member (the configurations in `SETTINGS`) to the same fault at the
+ * same time. Each member has its own group.
+ */
 import type { ConnectorEvents } from '../../../lib';
 import type { LocalMember } from '../members/LocalMember';
 import { waitFor } from '../waitFor';
@@ -33,7 +36,7 @@ export type Kind = keyof typeof SETTINGS;
 
 /** All kinds of member. Before Kafka 4, the kind `consumer` falls back to the classic protocol. */
 export const EVERY_KIND = Object.keys(SETTINGS) as Kind[];
-/** One kind of member for each way to store offsets. */
+/** The kinds of member that together cover every way to store offsets. */
 export const EVERY_STORE: readonly Kind[] = ['zookeeper', 'dual', 'kafka', 'coordinator'];
 export const BOTH_MEMBERSHIPS: readonly Kind[] = ['zookeeper', 'coordinator'];
 export const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'dual', 'kafka'];
@@ -53,8 +56,8 @@ export interface Outcome {
 const UNEVENTFUL = { errors: [], outOfRange: [], truncated: [], recreated: [], replaced: [] };
 
 /**
- * Starts one member of each kind, each in its own consumer group "NAME-KIND". The `group` argument only provides the
- * cluster and topics, and stops the members when it is disposed of.
+ * Starts one member of each kind, each in its own consumer group "NAME-KIND". The members do not join `group`: it only
+ * provides the cluster and the topics, and disposing of it stops the members.
  */
 export function joinEach(
   group: TestGroup,

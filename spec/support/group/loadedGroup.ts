@@ -3,7 +3,10 @@ import type { TestGroup } from './TestGroup';
 
 export type LoadedGroup = TestGroup<BasicCluster>;
 
-/** The options of a coordinator group under steady load, with the shortest session that brokers allow by default. */
+/**
+ * The options of a coordinator group with a background producer. Its session timeout is the shortest that brokers allow
+ * by default.
+ */
 export const LOADED = {
   membership: 'coordinator',
   partitions: 6,

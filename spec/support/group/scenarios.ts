@@ -9,7 +9,7 @@ import type { TestGroup } from './TestGroup';
 type Join<M = Member> = () => Promise<M>;
 type Killable = Member & { kill(): Promise<void> };
 
-/** A second member joins, the first one leaves, and a third one joins and is killed. */
+/** Runs this scenario: two members join one after the other, the first leaves, and then a third joins and is killed. */
 export async function joinLeaveKill(group: TestGroup): Promise<void> {
   const first = await group.join();
   await group.settle();

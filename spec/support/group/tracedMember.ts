@@ -6,8 +6,8 @@ import type { JoinOptions, TestGroup } from './TestGroup';
 const DEFAULTS = { 'zookeeper.session.timeout.ms': 10_000, 'rebalance.backoff.ms': 300 } as const;
 
 /**
- * A member whose ZooKeeper requests are recorded. Its requests and events are numbered in one sequence by
- * `nextInOrder`.
+ * A member whose ZooKeeper requests are recorded by a proxy. Its requests and events get sequence numbers from the same
+ * counter, so that a spec can compare their order.
  */
 export type TracedMember = LocalMember & { readonly name: string; readonly zookeeper: ZookeeperTap };
 

@@ -78,11 +78,13 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** The errors that ended a loop over a stream. */
   readonly errors: unknown[] = [];
   readonly events: EmittedEvent[] = [];
-  /** The warnings and errors that the connector has logged. They stay empty if the options have a `logger`. */
+  /**
+   * The warnings and errors that the connector has logged. Both lists stay empty if the spec passes its own `logger`.
+   */
   readonly logged: Readonly<Record<'warnings' | 'errors', string[]>> = { warnings: [], errors: [] };
   /** The thread ids of the streams whose consuming loop has ended. */
   readonly endedThreads = new Set<string>();
-  /** The streams by topic, or by the regex of the filter. Empty until `start` has created them. */
+  /** The streams, keyed by topic or, for a filter, by its regex. The map is empty until `start` has created them. */
   streams: ReadonlyMap<string, readonly KafkaStream<K, V>[]> = new Map();
   readonly #options: LocalMemberOptions<K, V>;
   readonly #loops: Promise<void>[] = [];
@@ -163,7 +165,9 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     return `${this.consumerId} ${state}${last.join('')}`;
   }
 
-  /** Returns stream n of a topic, or of a filter's regex. The default is the first stream of the first topic. */
+  /**
+   * Returns stream `n` of a topic. For a filter, pass its regex as `topic`. The default is the member's first stream.
+   */
   stream(topic = [...this.streams.keys()][0] ?? '', n = 0): KafkaStream<K, V> {
     const stream = this.streams.get(topic)?.[n];
     if (stream === undefined) throw new Error(`There is no stream ${n} of ${topic}`);
@@ -234,8 +238,8 @@ export function sessionOf(member: Pick<LocalMember, 'eventsOf'>): string {
 }
 
 /**
- * Counts a member's rebalances. `caused` counts the attempts that the periodic check did not trigger. `changed` counts
- * the rebalances that changed something, whatever triggered them.
+ * Counts a member's rebalances. `caused` is the number of attempts with any trigger other than the periodic check
+ * (`interval`). `changed` is the number of finished rebalances that changed something, whatever their trigger.
  */
 export function rebalancesOf(member: LocalMember): { readonly caused: number; readonly changed: number } {
   return {

@@ -7,7 +7,10 @@ export interface MonitoredMember extends AsyncDisposable {
   readonly connector: LocalMember['connector'];
 }
 
-/** The options of a cluster whose broker 1 coordinates all groups. Partition n of `orders` is only on broker n + 1. */
+/**
+ * The options of a two-broker cluster in which each broker holds one partition of `orders`: partition 0 is on broker 1,
+ * and partition 1 on broker 2. Broker 1 coordinates all groups.
+ */
 export const SPLIT_ORDERS = {
   brokers: 2,
   topics: { orders: { assignment: [[1], [2]] }, __consumer_offsets: { assignment: [[1]] } },

@@ -27,7 +27,7 @@ export type NodeMemberOptions = MemberSubscription & {
   readonly group: string;
   /** Settings of the connector, such as "consumer.id". */
   readonly properties?: Partial<ConnectorConfig>;
-  /** Whether to leave out the `DEFAULTS` of this file. */
+  /** If true, the member uses the connector's own default settings instead of `DEFAULTS` above. */
   readonly hasConnectorDefaults?: boolean;
   /** The processing time of each message. Default: 0. */
   readonly workMs?: number;
@@ -40,10 +40,7 @@ export type NodeMemberOptions = MemberSubscription & {
 };
 
 export interface NodeMessage {
-  /**
-   * The number of the output line that reported the message. Lines are in the order in which things happened in the
-   * process.
-   */
+  /** The line number of this message in the child's stdout. Use it to tell the order of messages and events. */
   readonly at: number;
   readonly threadId: string;
   readonly topic: string;
@@ -51,14 +48,14 @@ export interface NodeMessage {
   readonly offset: number;
   readonly key: string | null;
   readonly value: string | null;
-  /** `Date.now()` at the delivery. The member scripts of version 1.2 and earlier do not report it. */
+  /** When the message was delivered, by `Date.now()`. Missing if the child runs version 1.2 or earlier. */
   readonly timeMs: number;
-  /** `performance.now()` in the spec's process when it read the line. */
+  /** When the spec read the child's report of this message, by the spec's `performance.now()`. */
   readonly readMs: number;
 }
 
 export interface NodeMemberEvent<E extends keyof ConnectorEvents = keyof ConnectorEvents> {
-  /** The number of the output line that reported the event. */
+  /** The line number of this event in the child's stdout. */
   readonly at: number;
   readonly event: E;
   readonly payload: ConnectorEvents[E];
@@ -67,7 +64,7 @@ export interface NodeMemberEvent<E extends keyof ConnectorEvents = keyof Connect
 
 let started = 0;
 
-/** The connector under test as a member of a group, in a separate process that can be killed or stopped. */
+/** A group member that runs the connector under test in a child process, so that it can be killed or suspended. */
 export class NodeMember implements AsyncDisposable {
   /** The messages of all streams, in the order of delivery. */
   readonly messages: NodeMessage[] = [];
@@ -96,7 +93,7 @@ export class NodeMember implements AsyncDisposable {
           this.#receive(line);
           return true;
         } catch (error) {
-          // A process that is killed while its pipe is full ends in the middle of a line.
+          // Ignore invalid JSON after a kill: if the child's stdout pipe was full, its last line may be cut off.
           if (this.#isKilled) return false;
           throw error;
         }
@@ -211,7 +208,7 @@ export class NodeMember implements AsyncDisposable {
     await this.#process.kill();
   }
 
-  /** Suspends the process at any point, like a suspended machine. */
+  /** Suspends the process with SIGSTOP, wherever it happens to be. Use `pauseAt` to choose the place. */
   pause(): void {
     this.#process.pause();
   }

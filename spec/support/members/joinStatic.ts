@@ -1,6 +1,6 @@
 import { LocalMember } from './LocalMember';
 
-/** Starts a static member that reads `orders`. The name of the protocol is also its group id. */
+/** Starts a static member that reads `orders`. The value of `protocol` is also used as the group id. */
 export function joinStatic(
   servers: string,
   protocol: 'classic' | 'consumer',

@@ -3,8 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ZookeeperConsumerConnector, type ConnectorConfig, type KafkaStream } from '../../../lib';
 
 /**
- * The options of this script, passed as JSON in its first argument. The first stream reads one message per second,
- * until a few seconds after the others have read `count` messages at full speed.
+ * The options of this script, passed as JSON in its first argument. The script reads its first stream slowly, at one
+ * message per second, and the other streams at full speed. It stops a few seconds after the fast streams have received
+ * `count` messages in total.
  */
 export interface LoadOptions {
   readonly config: ConnectorConfig;
@@ -12,7 +13,7 @@ export interface LoadOptions {
   readonly count: number;
 }
 
-/** Memory in bytes at one moment, after a garbage collection. */
+/** The memory in use right after a garbage collection, in bytes. */
 export interface MemoryReading {
   readonly heapUsed: number;
   readonly arrayBuffers: number;
@@ -20,17 +21,20 @@ export interface MemoryReading {
 
 /** The result, which the script prints as one line of JSON before it exits. */
 export interface LoadReport {
-  /** One reading before the streams are created, then one per second after the slow stream gets its first message. */
+  /**
+   * The first reading is taken before the streams are created. The others are taken once per second, starting when the
+   * slow stream has received its first message.
+   */
   readonly memory: readonly MemoryReading[];
-  /** Messages delivered to the slow stream, and to the others. */
+  /** The number of messages delivered to the slow stream. `fast` is the total for all other streams. */
   readonly slow: number;
   readonly fast: number;
 }
 
 const SLOW_SECONDS = 5;
 /**
- * How long to keep measuring after the fast streams have finished. Response buffers are kept for a second, and freed by
- * the next fetch or timer after that.
+ * How long to keep measuring after the fast streams have finished, so that the last readings do not include their
+ * response buffers. The connector keeps those buffers for a second, and frees them at its next fetch or timer.
  */
 const SECONDS_AFTER_FAST = 3;
 

@@ -23,8 +23,11 @@ export type MemberProcessOptions = MemberSubscription & {
 };
 
 /**
- * Where the process can suspend itself: after it receives a message and before it asks for the next, between two turns
- * of the event loop, or as soon as it learns of a migration phase.
+ * The places at which the process can suspend itself:
+ *
+ * - 'in the loop body': after it has received a message, and before it asks for the next one
+ * - 'between two turns': between two turns of the event loop
+ * - 'in the phase …': as soon as the connector reports that migration phase
  */
 export type StopPlace = 'in the loop body' | 'between two turns' | `in the phase ${MigrationPhase}`;
 
@@ -44,7 +47,7 @@ export type MemberProcessLine =
       readonly timeMs: number;
     }
   | { readonly line: 'error'; readonly code: string | null; readonly message: string }
-  /** The last line before the process stops itself. */
+  /** Printed just before the process suspends itself. */
   | { readonly line: 'stopped' }
   | { readonly line: 'closed' };
 
@@ -79,8 +82,9 @@ function stopItself(): void {
  * Runs a member in this process. Commands are lines on stdin:
  *
  * - "shutdown" shuts the connector down. The process then exits, since nothing keeps its event loop alive.
- * - A `StopPlace` makes the process suspend itself at that place. A SIGSTOP from the parent could land between
- *   receiving a message and reporting it, so the spec could not tell whether the delivery preceded the suspension.
+ * - A `StopPlace` makes the process suspend itself at that place. If the parent sent SIGSTOP instead, the signal could
+ *   arrive after a message was delivered but before it was reported, and the spec would not know which came first: the
+ *   delivery or the suspension.
  *
  * If stdin ends before "shutdown", the process exits at once.
  */

@@ -4,13 +4,13 @@ import type { LocalMember } from './LocalMember';
 /** The messages and errors that `readOn` has collected from a stream. */
 export interface ReadOn {
   readonly messages: Message[];
-  /** The errors that the stream has thrown. Each ended one loop. */
+  /** The errors that the stream has thrown. After each error, `readOn` resumed reading. */
   readonly errors: ConnectorError[];
   /** Resolves when the connector is shut down. */
   readonly ended: Promise<void>;
 }
 
-/** Reads the stream of thread n until the connector is shut down. After an error, a new loop starts. */
+/** Reads the member's stream `n` until the connector is shut down, and keeps reading after a `ConnectorError`. */
 export function readOn(member: LocalMember, topic?: string, n = 0): ReadOn {
   const stream = member.stream(topic, n);
   const messages: Message[] = [];
@@ -31,7 +31,7 @@ export function readOn(member: LocalMember, topic?: string, n = 0): ReadOn {
   return { messages, errors, ended };
 }
 
-/** Offsets of one partition, in the order in which they came. */
+/** Returns the offsets of the messages from one partition, in the order of delivery. */
 export function offsetsIn(
   messages: readonly { readonly partition: number; readonly offset: number }[],
   partition: number,

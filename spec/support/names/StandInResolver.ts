@@ -47,8 +47,8 @@ export class StandInResolver implements Disposable {
     const lookup = (host: string, ...rest: [Callback] | [LookupOptions, Callback]): void => {
       const [{ all = false, hints }, callback]: [LookupOptions, Callback] =
         rest.length === 1 ? [{}, rest[0]] : rest;
-      // Always resolve "localhost" to 127.0.0.1 for the specs' producer, which cannot fall back to another address if
-      // the first fails. The producer's look-ups come from Node's sockets, which pass `hints`. The connector's do not.
+      // The specs' producer cannot fall back to a second address, so "localhost" always resolves to 127.0.0.1 for it.
+      // Its look-ups are recognized by the `hints` option, which Node's sockets pass and the connector does not.
       const plain = host === 'localhost' && hints !== undefined ? '127.0.0.1' : host;
       const name = isIP(plain) === 0 ? this.#names.get(plain) : new StandInName([plain]);
       (name ?? new StandInName('ENOTFOUND')).lookUp((answer) => {

@@ -19,8 +19,9 @@ import org.apache.kafka.common.protocol.types.Type;
  *   JARS=$(dirname "$(find .cluster/jars -name kafka-clients-3.9.1.jar | head -1)")
  *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java > spec/fixtures/testing/kafkaSchemas.json
  *
- * With arguments, it prints only these requests, from these versions on. For what 3.9.1 lacks, and for structs that
- * may be null, use the jars of 4.4.0:
+ * Given arguments of the form API=VERSION, the program prints only those APIs, each from that version on. A second
+ * fixture covers the versions that 3.9.1 lacks or that contain nullable structs. Create it with JARS set to the jars
+ * of Kafka 4.4.0:
  *
  *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java OFFSET_COMMIT=10 DESCRIBE_CONFIGS=1 \
  *     CONSUMER_GROUP_HEARTBEAT=0 CONSUMER_GROUP_DESCRIBE=1 > spec/fixtures/testing/kafka4Schemas.json
@@ -36,7 +37,7 @@ public class KafkaSchemas {
     ApiMessageType.OFFSET_DELETE,
   };
 
-  /** A counter from which the values in a sample are derived, so that each field gets a different value. */
+  /** The values in a sample are derived from this counter, so that each field gets a different value. */
   private static int count;
 
   public static void main(String[] args) {
@@ -76,7 +77,9 @@ public class KafkaSchemas {
     return all.toString();
   }
 
-  /** The fields in order. In flexible versions, tagged fields follow in angle brackets, with their numbers. */
+  /**
+   * Lists a schema's fields in order. In flexible versions, the tagged fields and their tags follow in angle brackets.
+   */
   private static String fields(Schema schema) {
     StringJoiner all = new StringJoiner(" ", "{", "}");
     for (BoundField bound : schema.fields()) {

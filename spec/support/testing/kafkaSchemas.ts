@@ -3,7 +3,7 @@ import path from 'node:path';
 
 const FOLDER = path.resolve(__dirname, '../../fixtures/testing');
 
-/** A layout that some versions of a request or a response share. */
+/** The wire layout of a request or response in the versions from `first` to `last`. */
 export interface KafkaLayout {
   readonly first: number;
   readonly last: number;
@@ -17,7 +17,7 @@ export interface KafkaLayout {
 export interface KafkaSchema {
   readonly key: number;
   readonly name: string;
-  /** One digit for each version of the request: the header version that it uses. */
+  /** The request header version for each API version, as a string of digits indexed by the API version. */
   readonly requestHeaders: string;
   readonly responseHeaders: string;
   readonly request: readonly KafkaLayout[];
@@ -37,7 +37,10 @@ export function kafkaSchemas(): readonly KafkaSchema[] {
   return schemasIn('kafkaSchemas.json');
 }
 
-/** Returns every request or response version that Kafka 3.9.1 has, and the later ones that the client uses. */
+/**
+ * Returns all versions of the requests or responses in the Kafka 3.9.1 fixture, followed by the newer versions that the
+ * connector uses, from the Kafka 4 fixture.
+ */
 export function kafkaMessages(side: 'request' | 'response'): KafkaMessage[] {
   return [...kafkaSchemas(), ...schemasIn('kafka4Schemas.json')].flatMap((schema) =>
     schema[side].flatMap(({ first, last, fields, sample }) =>

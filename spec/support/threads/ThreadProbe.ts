@@ -20,7 +20,7 @@ type Report = ThreadCall | { readonly aborted: string | undefined };
 
 const sharedNumber = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 
-/** Runs scriptedWork.mjs in real threads, and records its calls. */
+/** Runs the message handler in scriptedWork.mjs on real worker threads, and records each call of the handler. */
 export class ThreadProbe implements Disposable {
   readonly #channel = new BroadcastChannel(randomUUID());
   readonly #gate = sharedNumber();
@@ -55,7 +55,7 @@ export class ThreadProbe implements Disposable {
     return Atomics.load(this.#loading.count, 0);
   }
 
-  /** The error code of the abort reason, for each call that has noticed that its signal was aborted. */
+  /** The `signal.reason.code` of each handler call that has noticed that its signal was aborted. */
   get aborts(): (string | undefined)[] {
     return this.#received().flatMap((report) => ('aborted' in report ? [report.aborted] : []));
   }
@@ -88,7 +88,10 @@ export class ThreadProbe implements Disposable {
     Atomics.store(this.#loading.isBlocked, 0, 1);
   }
 
-  /** Releases the threads that are blocked, such as by a message with the value "block". Later calls do not block. */
+  /**
+   * Unblocks all waiting threads, such as those handling a message with the value "block". From then on, such messages
+   * no longer block.
+   */
   openGate(): void {
     Atomics.store(this.#gate, 0, 1);
   }
