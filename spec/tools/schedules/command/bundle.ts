@@ -18,7 +18,8 @@ interface Changes {
 }
 
 /**
- * Bundles `program` and the library into one file, which starts fast and is not affected by edits during a long run.
+ * Bundles `program` and the library into one file. A bundle starts fast, and is not affected if the sources are edited
+ * during a long run.
  */
 export async function bundle(program: string, outfile: string, { edits, commit }: Changes): Promise<void> {
   const defect: Plugin = {

@@ -6,8 +6,8 @@ export const TEST_SEEDS = seedRange(1, 2);
 
 const DEFECT_SEEDS = DEFECTS.map(({ searchFrom = 1 }) => searchFrom);
 /**
- * Extra seeds for situations that CI would otherwise not reach: `concurrency: 1` during faults, aborted messages,
- * compaction gaps, and work that fails and is retried.
+ * Extra seeds that cover cases which CI would otherwise miss: `concurrency: 1` during faults, messages of aborted
+ * transactions, offset gaps from compaction, and handlers that fail and are retried.
  */
 const SITUATION_SEEDS = [17, 22, 26];
 

@@ -48,11 +48,14 @@ export class Application {
   readonly #record: Recorder;
   readonly #draw: Draw;
   /**
-   * A signal that is never aborted and outlives the connector, like that of a long-running program. It reveals abort
-   * listeners that the connector leaves behind.
+   * An abort signal for detecting leaked listeners. Like the signal of a long-running program, it is never aborted and
+   * outlives the connector. After shutdown, `run` checks that the connector has removed its listeners from this signal.
    */
   readonly #signal = new AbortController().signal;
-  /** Null once the program has ended, so that the connector can be garbage-collected. */
+  /**
+   * The connector and the object that calls it. Set to null when the program ends, so that the connector can be
+   * garbage-collected.
+   */
   #running: { readonly connector: ZookeeperConsumerConnector; readonly calls: Calls } | null = null;
   #workMs: number;
   #mustHold: ((messages: Messages) => boolean) | null = null;

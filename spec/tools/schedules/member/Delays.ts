@@ -6,8 +6,9 @@ import { LATE_KEY, LONG_DELAY_MS } from '../plan/Schedule';
 import type { Recorder } from './recordEvents';
 
 /**
- * The upper limits for a random delay. The larger limit exceeds every drain timeout that is used with random faults,
- * but is shorter than the time in which a group must settle after the faults.
+ * Each randomly delayed message gets one of these two values as its maximum delay. 3 s is longer than the drain timeout
+ * of any run that injects random faults (at most 2 s), so a delay can outlast a drain. It is still shorter than the
+ * time that a group is given to settle after the faults.
  */
 const LONGEST_DELAYS_MS = [300, 3_000];
 
@@ -21,8 +22,8 @@ export class Delays {
   readonly #record: Recorder;
   readonly #calm: AbortSignal;
   /**
-   * The due time of each message, by partition and offset, so that a message gets the same due time after a seek, a
-   * rebalance or the start of a new loop.
+   * The due time of each message, by partition and offset. It is cached so that a message keeps its due time after a
+   * seek, a rebalance or the start of a new loop.
    */
   readonly #dueTimes = new Map<string, number>();
 

@@ -6,7 +6,7 @@ import type { Recorder } from './recordEvents';
  */
 export function recordCrashes(record: Recorder): void {
   const crashed = (error: Error): void => record({ type: 'crash', text: error.stack ?? String(error) });
-  // An unhandled rejection arrives as an exception.
+  // Node raises unhandled rejections as uncaught exceptions, so this listener records them too.
   process.on('uncaughtException', crashed);
   process.on('warning', (warning) => {
     if (warning.name !== 'DeprecationWarning') crashed(warning);

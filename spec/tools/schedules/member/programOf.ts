@@ -5,8 +5,8 @@ import { runCommand } from './runCommand';
 
 export interface Program {
   /**
-   * Runs the program to its end. Resolves with weak references to the objects that would be leaks if they stayed in
-   * memory.
+   * Runs the program to its end. Resolves with weak references to the objects that must now be garbage-collected, so
+   * that the caller can check for memory leaks.
    */
   run(): Promise<WeakRef<object>[]>;
   obey?(command: Command): void;

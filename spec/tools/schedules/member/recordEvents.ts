@@ -6,8 +6,8 @@ import { nowMs, type MemberFact } from '../check/History';
 export type Recorder = (fact: MemberFact, atMs?: number) => void;
 
 /**
- * Records the connector's events. Returns a function that records the member's partitions, for moments at which the
- * connector emits no event, such as the call of a rebalance listener.
+ * Records the connector's events. Returns a function that records which partitions the member owns. Call that function
+ * where the connector emits no event, for example in a rebalance listener.
  */
 export function recordEvents(connector: ZookeeperConsumerConnector, record: Recorder): () => void {
   connector.on('session:connected', ({ sessionId }) => record({ type: 'session', id: sessionId }));

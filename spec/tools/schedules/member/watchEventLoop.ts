@@ -2,8 +2,9 @@ import type * as Inspector from 'node:inspector';
 import { Worker } from 'node:worker_threads';
 
 /**
- * The most CPU time that one turn of the event loop may use. Unlike elapsed time, CPU time does not grow when the
- * machine is busy or the process is suspended. The longest healthy turn takes a fraction of this limit.
+ * The event loop counts as blocked once a single turn has used this much CPU time. Unlike elapsed time, CPU time does
+ * not grow when the machine is busy or the process is suspended. The longest healthy turn takes a fraction of this
+ * limit.
  */
 const SPIN_LIMIT_MS = 5_000;
 const LOOK_MS = 250;

@@ -22,8 +22,8 @@ export interface ConnectionOptions {
   /** The faults that affect this connection at the moment. */
   readonly faults: () => readonly NetworkFault[];
   /**
-   * If the server plays a coordinator that has been replaced without noticing, returns its response to this request.
-   * Returns null if the request should be forwarded to the server.
+   * Simulates a coordinator that has been replaced without noticing. Returns the response that such a coordinator would
+   * send to this request, or null if the request should be forwarded to the server.
    */
   readonly staleResponseTo: (request: Buffer) => Buffer | null;
   readonly draw: Draw;
@@ -39,7 +39,10 @@ interface Pending {
   readonly refusal: Buffer | null;
 }
 
-/** Carries one connection between a member and a server. Applies the schedule's faults, and records what the member writes. */
+/**
+ * Proxies one connection between a member and a server. Injects the schedule's network faults, and records the member's
+ * writes, such as offset commits.
+ */
 export class FaultyConnection {
   /** The last ZooKeeper session id or member id that the server has assigned on this connection. */
   session: string | null = null;

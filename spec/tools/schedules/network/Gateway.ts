@@ -14,7 +14,10 @@ import { zookeeperProtocol } from './zookeeperProtocol';
 
 /** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
 export class Gateway {
-  /** A broker that is cut off from its cluster but still acts as the coordinator, and the broker's Kafka release. */
+  /**
+   * If set, the proxies imitate a broker that is cut off from its cluster but still acts as the coordinator. `broker`
+   * is that broker's id, and `kafka` is its release.
+   */
   deposed: { readonly broker: number; readonly kafka: string } | null = null;
   #latency: Latency;
   readonly #draw: Draw;

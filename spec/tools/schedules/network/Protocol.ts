@@ -21,7 +21,10 @@ export interface Protocol {
   isWrite(request: Buffer): boolean;
   /** Whether a healthy server may hold back its response, to wait for messages or for other members. */
   mayWait(request: Buffer): boolean;
-  /** Returns a response with a temporary error, or null if this type of request is never made to fail. */
+  /**
+   * Builds a response that fails this request with a temporary error. Returns null if errors are never injected for
+   * this type of request.
+   */
   refusalOf(request: Buffer, draw: Draw): Buffer | null;
   /** Returns the facts to record for a request and its response. `response` is null if the server has hung up. */
   factsOf(request: Buffer, response: Buffer | null, journey: Journey): WireFact[];

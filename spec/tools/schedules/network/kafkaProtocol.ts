@@ -73,9 +73,9 @@ export const kafkaProtocol: Protocol = {
     const request = new KafkaRequest(frame);
     const errors = request.api && ERRORS[request.api];
     if (errors === undefined) return null;
-    // Inject FENCED_MEMBER_EPOCH too, which a real coordinator sends after two lost responses while it keeps the member
-    // in the group. A coordinator never sends this error to a leaving member (negative epoch). Joining members (epoch
-    // 0) do not get it here either.
+    // Also inject FENCED_MEMBER_EPOCH. A real coordinator sends this error after two of its responses were lost, yet
+    // keeps the member in the group. Inject it only for a positive epoch: a coordinator never sends it to a leaving
+    // member (negative epoch), and joining members (epoch 0) are skipped too.
     const mayBeFenced = (request.as('ConsumerGroupHeartbeat')?.memberEpoch ?? 0) > 0;
     return request.refusal(errorCodeOf(draw.one(mayBeFenced ? [...errors, 'FENCED_MEMBER_EPOCH'] : errors)));
   },

@@ -1,11 +1,11 @@
 import net, { type Socket, type TcpNetConnectOpts } from 'node:net';
 
-/** The port of a proxy, by the port of its server. */
+/** Maps each server's port to the port of the proxy in front of that server. */
 export type Routes = Readonly<Record<number, number>>;
 
 /**
- * Patches `node:net` to send connections through proxies. Settings cannot do this, because all members learn the same
- * addresses from the brokers.
+ * Patches `node:net` to route a member's connections through that member's own proxies. Settings cannot do this,
+ * because the brokers advertise the same addresses to all members.
  */
 export function redirect(routes: () => Routes): void {
   const { connect } = net;

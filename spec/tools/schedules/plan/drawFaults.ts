@@ -44,7 +44,7 @@ const WEIGHTS: Readonly<Record<Kind, number>> = {
   'add topic': 1,
 };
 
-/** The faults that only embedded servers can play. */
+/** The faults that can be injected only into embedded servers, and not into real ones. */
 const ONLY_EMBEDDED: readonly Kind[] = [
   'isolate broker',
   'empty metadata',
@@ -53,11 +53,11 @@ const ONLY_EMBEDDED: readonly Kind[] = [
 ];
 
 interface Start extends Pick<Schedule, 'group' | 'zookeepers' | 'topics' | 'members'> {
-  /** After how many faults the whole group stops for a while; null if it does not. */
+  /** The number of faults after which all members are stopped for a while. Null if no such stop is planned. */
   readonly stopsAfter: number | null;
 }
 
-/** Draws 10 to 30 faults, in the order of their start. */
+/** Generates 10 to 30 random faults, ordered by start time. */
 export function drawFaults(
   draw: Draw,
   start: Start,

@@ -33,8 +33,8 @@ const WITH_KAFKA_OFFSETS: readonly MigrationPhase[] = ['preparing', 'preparing',
 type Start = Pick<Schedule, 'group' | 'zookeepers' | 'members' | 'faults' | 'healMs'>;
 
 /**
- * Draws the extra events for a migrating group: migration commands, and faults that hit between two steps of the
- * migration.
+ * Generates the extra random events for a group that migrates between ZooKeeper and the coordinator: migration
+ * commands, and faults that hit between two steps of the migration.
  */
 export function drawMigration(draw: Draw, start: Start): Fault[] {
   return [...drawCommands(draw, start), ...drawAmbushes(draw, start)];
@@ -54,7 +54,7 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
       waitMs: kind !== 'finish' && draw.chance(0.3) ? group.sessionMs : null,
       isKilled: draw.chance(kind === 'finish' ? 0.5 : 0.15),
       startMs,
-      // If the command is killed, that happens after this time. The upper limit is about as long as a command takes.
+      // With `isKilled`, the command is killed after this time, which is at most about as long as a command takes.
       forMs: draw.number(10 + 40 * frameMs),
       ...(trigger && { trigger }),
     });
@@ -88,7 +88,10 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
   return [...commands, ...absences];
 }
 
-/** Draws faults that make a member miss the switch back to ZooKeeper, and then let it reach only the brokers. */
+/**
+ * Generates faults that make a member miss the group's switch back to ZooKeeper. Afterwards, the member can reach the
+ * brokers but stays cut off from ZooKeeper for a while.
+ */
 function drawAbsence(draw: Draw, start: Start, startMs: number, trigger: Trigger): Fault[] {
   const { sessionMs } = start.group;
   const member = draw.one(liveAt(start, startMs));

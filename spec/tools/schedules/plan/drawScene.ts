@@ -36,8 +36,8 @@ const SINCE_0_10: readonly Generation[] = ['0.10.2', '1.1', '3.9', '4'];
 const SINCE_2_8: readonly Generation[] = ['3.9', '4'];
 
 /**
- * For each scene, the kinds of group and the Kafka releases for which the docs promise an outcome. Entries that are
- * listed twice are drawn more often.
+ * Lists the kinds of group and the Kafka releases with which each scene (a short scripted scenario) can be played.
+ * These are the combinations for which the docs promise an outcome. An entry that is listed twice is picked more often.
  */
 const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], readonly Generation[]]>> = {
   'topic returns': [[...WITH_MEMBERS, 'alone'], SINCE_2_8],
@@ -65,8 +65,9 @@ const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
 const LOOP_CYCLE = 13;
 
 /**
- * The scenes that are not in `LOOP_KINDS`, which the other seeds get in turn. The length of this list has no factor in
- * common with the step of any `Series` of seeds, so each series gets every scene.
+ * The scenes that are not in `LOOP_KINDS`. Seeds that get no loop scene cycle through this list. Keep its length
+ * coprime with the step of every `Series` in scheduleOf.ts, so that playing only every nth seed still covers every
+ * scene.
  */
 const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
@@ -141,8 +142,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
     subscription: kind === 'topic returns' && draw.chance(0.8) ? 'whitelist' : 'names',
     topics: SCENE_TOPICS,
     threads: draw.between(1, 2),
-    // "topic returns" is idle for hours, which is too costly with `forEach`: even an idle loop checks for slow work
-    // four times a second.
+    // The scene "topic returns" does not use `forEach` or `forEachBatch`. It is idle for hours of simulated time, which
+    // would cost too much CPU time, because even an idle `forEach` checks for slow work four times a second.
     loop: draw.one(
       isAimed ? ['forEachBatch'] : [...PULL_LOOPS, ...(kind === 'topic returns' ? [] : WORK_LOOPS)],
     ),

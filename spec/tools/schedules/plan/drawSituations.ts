@@ -21,7 +21,7 @@ export function withGaps(draw: Draw, schedule: Schedule): Schedule {
   }));
 }
 
-/** Lets some work of `forEach` fail, and be retried. */
+/** Makes some handler calls of `forEach` and `forEachBatch` throw, so that they are retried. */
 export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
   return withEachMember(schedule, (plan) => {
     if (!mayFail(plan)) return plan;
@@ -38,7 +38,10 @@ function mayFail({ loop, habits }: MemberPlan): boolean {
   return loop.startsWith('forEach') && !habits.endsLoops && !habits.marks;
 }
 
-/** Adds some of these: a hot key, `concurrency: 1`, finite retries with `onFailure`, and `until` lists. */
+/**
+ * Randomly adds some of these features to the schedule: a hot message key, `concurrency: 1`, a limited number of
+ * retries with `onFailure`, and a list of end offsets for `until`.
+ */
 export function withLoopOptions(draw: Draw, schedule: Schedule): Schedule {
   return [withHotKey, withOneSlot, withFiniteRetries, withListedEnds]
     .filter(() => draw.chance(0.6))
@@ -46,8 +49,8 @@ export function withLoopOptions(draw: Draw, schedule: Schedule): Schedule {
 }
 
 /**
- * Gives the load a hot key, and most members a slow `forEach` with `order: 'key'`. One burst of messages then queues
- * several seconds of work behind the hot key.
+ * Makes many of the produced messages share one hot key, and gives most members a slow `forEach` with `order: 'key'`.
+ * One burst of messages then queues several seconds of work behind the hot key.
  */
 function withHotKey(draw: Draw, schedule: Schedule): Schedule {
   return withEachMember({ ...schedule, hasHotKey: true }, (plan) => {
@@ -87,8 +90,8 @@ export function withDelays(draw: Draw, schedule: Schedule): Schedule {
 }
 
 /**
- * Makes the first messages at least 15 minutes old. That exceeds the margin for clock skew that members allow when they
- * use timestamps to judge a partition's age.
+ * Makes the first messages at least 15 minutes old when the members start. Members use message timestamps to tell
+ * whether a partition is older than their group, and 15 minutes exceeds the margin that they allow for clock skew.
  */
 export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };

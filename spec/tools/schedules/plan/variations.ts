@@ -1,5 +1,6 @@
 /**
- * Variations that some seeds add to their schedule: partitions that are added at critical moments, and offset expiry.
+ * Variations that are applied to the schedules of some seeds: adding partitions at critical moments, and letting
+ * committed offsets expire.
  */
 import type { Draw } from '../../../support/Draw';
 import { drawTrigger } from './drawMigration';
@@ -23,8 +24,8 @@ export function withTimedGrowth(draw: Draw, schedule: Schedule): Schedule {
 }
 
 /**
- * Gives offsets in Kafka a short retention, and makes the members commit often enough for that retention. Most
- * migrating groups also get a final `back` command, which returns them to ZooKeeper.
+ * Shortens the retention of offsets that are stored in Kafka, and makes the members commit often enough to keep their
+ * offsets from expiring. Most migrating groups also get a final `back` command, which returns them to ZooKeeper.
  */
 export function withExpiry(draw: Draw, schedule: Schedule): Schedule {
   const { group, members, healMs } = schedule;

@@ -2,8 +2,8 @@ import type { Draw } from '../../../support/Draw';
 import type { MemberPlan, Schedule } from './Schedule';
 
 /**
- * Only the member that reads the backlog subscribes to `BACKLOG_TOPIC` and `IDLE_TOPIC`. Each partition of
- * `BACKLOG_TOPIC` gets an equally large backlog, and `IDLE_TOPIC` stays idle.
+ * The two topics of the backlog test, which only one member reads. Each partition of `BACKLOG_TOPIC` gets an equally
+ * large backlog, and `IDLE_TOPIC` stays idle.
  */
 export const BACKLOG_TOPIC = 'backlog';
 const IDLE_TOPIC = 'idle';

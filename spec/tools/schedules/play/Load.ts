@@ -37,7 +37,8 @@ export class Load {
     const nextKey = hasHotKey ? () => (draw.chance(0.5) ? HOT_KEY : `k${draw.number(COLD_KEYS)}`) : undefined;
     while (!signal.aborted) {
       const [topic, partitions] = draw.one([...this.topics]);
-      // Large bursts fill the queues. A write may fail while servers are down.
+      // The occasional large burst fills the members' fetch queues. Ignore errors, because a write may fail while
+      // servers are down.
       await this.write(topic, draw.number(partitions), draw.one([1, 2, 5, 8, 30]), nextKey).catch(
         () => undefined,
       );

@@ -45,8 +45,8 @@ export class Member {
       const side = membership === 'none' ? 'zookeeper' : membership;
       return this.#sessionId === null ? [] : [{ side, id: this.#sessionId }];
     }
-    // A migrating member has several sessions, but reports only the session that it consumes with. So get the ids from
-    // its proxies.
+    // A migrating member has several sessions, but reports only the one that it uses for consuming. So get the session
+    // ids from the member's proxies, which see them all.
     const sides = ['zookeeper', 'coordinator'] as const;
     return sides.flatMap((side) => this.gateway.sessions(side).map((id) => ({ side, id })));
   }

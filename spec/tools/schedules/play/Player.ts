@@ -37,14 +37,14 @@ import { addressesOf, type World } from './World';
 /** How long `#survey`, which checks whether the group has settled, waits for its test messages to be delivered. */
 const PROBE_MS = 1_000;
 /**
- * How much longer to wait for a group that has missed its deadline to settle, so that the trace shows whether it ever
- * settles.
+ * If the group has not settled by its deadline, keep waiting for this long, so that the trace shows whether the group
+ * ever settles.
  */
 const OVERTIME_MS = 40_000;
 const POLL_MS = 50;
 /**
- * How many messages are written to a partition right after its creation, so that a member that starts at the wrong
- * offset misses some.
+ * How many messages are written to a partition right after its creation. A member that starts at the wrong offset
+ * misses these messages, which the checker then detects.
  */
 const FIRST_MESSAGES = 2;
 
@@ -54,7 +54,10 @@ export class Player {
   readonly #world: World;
   readonly #rules: Rules;
   readonly #journal: Journal;
-  /** Plays the servers' faults one at a time, so that the servers lose messages only where the schedule says so. */
+  /**
+   * Runs server faults one at a time. Overlapping faults could make the servers lose messages that the schedule did not
+   * plan to lose.
+   */
   readonly #serverFaults = new PQueue({ concurrency: 1 });
   readonly #members = new Map<string, Member>();
   /** Maps the name of a replaced member to the name of its successor. */
@@ -80,7 +83,10 @@ export class Player {
     setMaxListeners(Infinity, this.#healing.signal);
   }
 
-  /** Plays the whole schedule. Rejects only if it could not be played. The checker judges what the members did. */
+  /**
+   * Plays the whole schedule. Rejects only if the schedule could not be carried out. Wrong behaviour of the members
+   * does not cause a rejection, because the checker looks for that afterwards.
+   */
   async play(): Promise<void> {
     const { topics, members, faults, healMs, group, historyMs, scene } = this.#schedule;
     const { servers } = this.#world;
@@ -178,8 +184,8 @@ export class Player {
   async #playFault(planned: Fault, id: number): Promise<void> {
     const fault = await triggered(planned, this.#journal, this.#healing.signal);
     if (fault === null) return;
-    // The member may be gone already: a fault that waits for a migration phase may have killed it earlier, or this
-    // fault may itself have waited for a phase.
+    // Skip the fault if the member is already gone. That can happen because faults that wait for a migration phase run
+    // at unplanned times: such a fault may have killed the member early, or this fault may itself be running late.
     if ((fault.kind === 'kill' || fault.kind === 'leave') && !this.#member(fault).isLive) return;
     const play = async (): Promise<void> => {
       this.#journal.record({ type: 'fault', id, fault });
@@ -337,7 +343,8 @@ export class Player {
     await sleep(PROBE_MS);
     const atMs = nowMs();
     const names = live.map(({ plan }) => plan.name);
-    // No server knows a member without a group. Such a member owns all partitions that it subscribes to.
+    // With `membership: 'none'`, the servers have no record of the members. Assume that each member owns all partitions
+    // that it subscribes to.
     const { owned, registered, ...group } =
       this.#rules.membership === 'none'
         ? { registered: names, owned: names.flatMap((member) => probes.map((at) => ({ ...at, member }))) }

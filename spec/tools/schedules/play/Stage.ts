@@ -108,7 +108,8 @@ export class Stage {
 
   /** Starts the members, and waits until they have caught up with all topics. */
   async start(): Promise<void> {
-    // Let the existing messages age. With KRaft, only message timestamps show that a partition is older than the group.
+    // Wait so that the existing messages are clearly older than the group. With KRaft, message timestamps are the only
+    // way for a member to tell that a partition existed before the group.
     await sleep(1_000);
     for (let n = 0; n < this.scene.size; n += 1) this.join();
     await this.catchUp();
@@ -182,8 +183,8 @@ export class Stage {
   }
 
   /**
-   * Replaces ZooKeeper, or the whole cluster, with a new and empty one. The addresses of the running members still lead
-   * to the old servers until `reroute` is called.
+   * Replaces ZooKeeper, or the whole cluster, with a new and empty one. The proxies of the running members keep
+   * pointing at the old servers until `reroute` is called.
    */
   async abandon(what: 'ZooKeeper' | 'cluster'): Promise<void> {
     const old = this.#servers;

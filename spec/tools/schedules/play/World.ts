@@ -61,7 +61,7 @@ export function addressesOf(
   };
 }
 
-/** What only embedded servers can do. */
+/** The operations that embedded servers support but real servers do not. */
 interface EmbeddedControls {
   readonly embedded: EmbeddedCluster;
   /** Appends an offset gap to the partition's log. Returns the gap's first offset and its size. */
@@ -73,7 +73,7 @@ interface EmbeddedControls {
 
 export type EmbeddedServers = Servers & EmbeddedControls;
 
-/** Three brokers, each with a replica of every partition, and ZooKeeper. */
+/** The servers of a test run: ZooKeeper and three brokers. Each broker has a replica of every partition. */
 export interface Servers extends Partial<EmbeddedControls> {
   readonly cluster: Addresses & {
     createTopic(topic: string, options: { partitions: number; replicas: number }): Done;

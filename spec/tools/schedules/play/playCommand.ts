@@ -10,7 +10,7 @@ import type { World } from './World';
 const LIMIT_MS = 120_000;
 const POLL_MS = 20;
 
-/** Runs a command of the migration in a process of its own, until it ends or is killed. */
+/** Runs a migration command (`switch`, `back` or `finish`) in a process of its own, until it ends or is killed. */
 export async function playCommand(
   command: CommandPlan & Fault,
   settings: Settings,

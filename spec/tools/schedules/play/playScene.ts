@@ -30,8 +30,8 @@ const OLD_MESSAGES = 5;
 /** How long a fetch can be in flight: the larger default of `fetch.wait.max.ms`, plus network latency. */
 const LONGEST_FETCH_MS = 600;
 /**
- * After this time without a commit, a member commits an offset again to keep it from expiring, even if the partition is
- * still delivering messages.
+ * How long a member waits before it commits an unchanged offset again to keep it from expiring, if the partition is
+ * still delivering messages. The scene "other client" waits longer than this to trigger such a commit.
  */
 const PATIENCE_MS = 15 * 60_000;
 
@@ -228,8 +228,8 @@ async function otherClient(stage: Stage): Promise<void> {
   });
   await begin(stage);
   if (scene.isQuiet) await sleep(PATIENCE_MS + 3 * RENEWAL_MS);
-  // Only a ZooKeeper group gets work that outlasts `PATIENCE_MS`. In a coordinator group, the member would lose the
-  // partition after `max.poll.interval.ms`.
+  // Block the handler for longer than `PATIENCE_MS` only in a ZooKeeper group. In a coordinator group, the member would
+  // lose the partition after `max.poll.interval.ms`.
   const extraMs = scene.isQuiet && scene.group.membership === 'zookeeper' ? PATIENCE_MS : 0;
   for (const isLong of [true, false]) {
     const sinceMs = nowMs();
@@ -248,7 +248,9 @@ async function otherClient(stage: Stage): Promise<void> {
   }
 }
 
-/** ZooKeeper comes back without its data. At least one partition gets no further message before the restart. */
+/**
+ * ZooKeeper restarts without its data. At least one partition then gets no new message until the group is restarted.
+ */
 async function emptyZookeeper(stage: Stage): Promise<void> {
   await begin(stage);
   if (stage.draw.chance(0.8)) await stage.commit();
@@ -333,7 +335,7 @@ async function longDelay(stage: Stage): Promise<void> {
   embedded.moveLeader(OTHER, 0, draw.chance(0.2) ? 1 : 2);
   await stage.start();
   await stage.pass();
-  // A batch that begins with this message is still filling up when the message with `LATE_KEY` arrives.
+  // Write an ordinary message first, so that a batch is still filling up when the message with `LATE_KEY` arrives.
   await load.write(TOPIC, 0, 1);
   await sleep(draw.number(80));
   await load.write(TOPIC, 0, 1, () => LATE_KEY);

@@ -14,7 +14,7 @@ import { Journal } from './Journal';
 
 export interface Job {
   readonly seed: number;
-  /** Where the trace is saved if the seed fails, or always with `keepsTrace`. */
+  /** The file for the seed's trace. It is written only if the seed fails or `keepsTrace` is set. */
   readonly traceFile: string;
   readonly keepsTrace: boolean;
   readonly countsExceptions: boolean;
@@ -23,7 +23,7 @@ export interface Job {
 export interface Result {
   readonly seed: number;
   readonly violations: readonly Violation[];
-  /** Why the schedule could not be played to its end. */
+  /** The error that kept the schedule from being played to its end, or null if there was none. */
   readonly error: string | null;
   readonly deliveries: number;
   /**

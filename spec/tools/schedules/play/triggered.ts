@@ -3,8 +3,9 @@ import { isCommand, type Fault } from '../plan/Schedule';
 import type { Journal } from './Journal';
 
 /**
- * The kinds of write that count toward a trigger's `afterWrites`. All are recorded by the proxies. Events that a member
- * records itself cannot trigger a fault, because the simulation would then run the fault inside that member's process.
+ * A fault's trigger can wait for a number of writes (`afterWrites`). Only these kinds of write count, all of which are
+ * recorded by the proxies. Do not add events that a member records itself, because the simulation would then run the
+ * fault inside that member's process.
  */
 const WRITES: readonly Fact['type'][] = ['commit', 'owner node', 'registration', 'state written'];
 

@@ -12,7 +12,7 @@ import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type Servers } from '../play
 
 /** The release of the real KRaft brokers. It differs from 4.0.0, which the embedded cluster imitates. */
 const RELEASE = '4.4.0';
-/** The last release that comes with a ZooKeeper. */
+/** The Kafka release whose bundled ZooKeeper server is used. It is the last release that includes ZooKeeper. */
 const ZOOKEEPER_OF = '3.9.1';
 const [ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS] = [43, 45];
 const WAIT = { timeoutMs: 90_000, intervalMs: 300 };

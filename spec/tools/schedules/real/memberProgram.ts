@@ -1,6 +1,6 @@
 /**
- * Runs a member or a migration command in a process of its own. Reads the schedule's instructions from stdin, and
- * writes facts to stdout.
+ * Runs a group member or a migration command in a process of its own. Reads the test driver's instructions from stdin,
+ * and writes the events that it observes ("facts") to stdout.
  */
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -48,7 +48,7 @@ createInterface(process.stdin).on('line', (line) => program.obey?.(JSON.parse(li
 process.stdin.on('end', () => process.exit(1)); // the parent is gone
 
 void program.run().then((remains) => {
-  // Now the process must end by itself.
+  // Stop stdin from keeping the process alive. The process must now exit by itself, unless something has leaked.
   process.stdin.unref();
   process.once('beforeExit', () => {
     if (isRetained(remains)) record({ type: 'leftover', what: 'its connector or a stream in memory' });

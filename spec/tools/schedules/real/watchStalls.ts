@@ -2,8 +2,8 @@ import { nowMs, STALL_MS, type Stall } from '../check/History';
 
 const LOOK_MS = 25;
 /**
- * The number of consecutive event loop turns whose delays are added up to detect a stall. A proxy needs this many turns
- * to pass on a request and its response.
+ * A stall is detected by adding up the delays of this many consecutive event loop turns, because a test proxy needs
+ * that many turns to forward a request and its response.
  */
 const TURNS = 4;
 

@@ -1,4 +1,7 @@
-/** Plays seeds on real servers, with a process for each member. The argument is the bundle of memberProgram.ts. */
+/**
+ * A worker process that plays seeds on real servers, and starts a child process for each member. Its command-line
+ * argument is the path of the bundled memberProgram.ts, which those child processes run.
+ */
 import { Player } from '../play/Player';
 import { serveSeeds } from '../play/serveSeeds';
 import type { World } from '../play/World';

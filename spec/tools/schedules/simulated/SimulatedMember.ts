@@ -7,7 +7,10 @@ import type { ProcessPlan } from '../plan/Schedule';
 import type { MemberProcess } from '../play/World';
 import { SimulatedProcess, type Simulation } from './Simulation';
 
-/** A member in a simulated process. A stall holds back the process's events, and a kill drops them. */
+/**
+ * Runs a group member in a simulated process. Stalling the process postpones its timers and socket events, and killing
+ * it discards them.
+ */
 export class SimulatedMember implements MemberProcess {
   /**
    * Weak references to the connector and its streams, for the memory leak check. Empty until the program has ended

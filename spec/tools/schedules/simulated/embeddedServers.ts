@@ -26,8 +26,8 @@ export function embeddedServers(schedule: Schedule): Promise<EmbeddedServers> {
 }
 
 /**
- * Starts an embedded cluster. Waiting costs nothing with a simulated clock, so the tick time and the initial rebalance
- * delay are those of real servers.
+ * Starts an embedded cluster. It uses the same ZooKeeper `tickTime` and `group.initial.rebalance.delay.ms` as real
+ * servers, because waiting costs nothing with a simulated clock.
  */
 async function start({
   seed,

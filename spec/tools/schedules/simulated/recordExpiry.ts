@@ -2,8 +2,8 @@ import { OffsetStore } from '../../../../lib/testing/kafka/groups/OffsetStore';
 import type { Fact } from '../check/History';
 
 /**
- * Patches the embedded brokers to record each offset that expires. A client could not tell an expiry from a deletion,
- * and would miss the expiry altogether after the next commit.
+ * Patches the embedded brokers to record each committed offset that expires. Polling with a client would not work: a
+ * client cannot tell an expiry from a deletion, and the next commit would hide the expiry altogether.
  */
 export function recordExpiry(record: (fact: Fact) => void): void {
   const removeIf = Reflect.get(OffsetStore.prototype, 'removeIf');

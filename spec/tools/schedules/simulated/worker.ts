@@ -24,7 +24,8 @@ import { simulateTime } from './simulateTime';
 import { Simulation } from './Simulation';
 
 /**
- * The member name for crashes and leaks that cannot be traced to one member, because all members share this process.
+ * The placeholder name under which crashes and leaks are recorded if the responsible member is unknown. That can happen
+ * because all members share this process.
  */
 const SOMEBODY = 'a member';
 /**
