@@ -21,8 +21,8 @@ export interface SubjectLimits {
 }
 
 /**
- * Runs a script as the process under test. If the process crashes, hangs, reports a failure or exceeds a limit, the
- * next wait fails with an error that lists the last corrupted responses.
+ * Runs a script in a child process, the process under test. If that process crashes, hangs, reports a failure or
+ * exceeds a limit, the methods that wait for it throw an error that lists the last corrupted responses.
  */
 export class SubjectProcess implements AsyncDisposable {
   readonly #process: LineProcess;
@@ -49,7 +49,10 @@ export class SubjectProcess implements AsyncDisposable {
     });
   }
 
-  /** The peak measurements, and the memory before and after the run. Memory is in MiB, except for `largestBytes`. */
+  /**
+   * The peak measurements, and the memory usage before and after the run. `largestBytes` is in bytes, and the other
+   * memory figures are in MiB.
+   */
   get figures(): Readonly<Record<string, number>> {
     const mib = (bytes: number): number => Math.round(bytes / MIB);
     return {

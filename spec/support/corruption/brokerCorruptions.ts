@@ -5,7 +5,10 @@ import { recordCorruptions } from './recordCorruptions';
 
 const API_VERSIONS = 18;
 const FETCH = 1;
-/** Older Fetch versions that a broker may claim as its highest. Together they cover message formats 0, 1 and 2. */
+/**
+ * A corrupted ApiVersions response claims one of these as the highest Fetch version that the broker supports. Together,
+ * these versions cover message formats 0, 1 and 2.
+ */
 const OLDER_VERSIONS = [0, 2, 3, 4, 8, 11];
 const APIS_AT = 14;
 const API_BYTES = 6;

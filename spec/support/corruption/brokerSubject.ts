@@ -48,10 +48,13 @@ const CURSOR_CODES = ['MESSAGE_CORRUPT', 'MESSAGE_TOO_LARGE', 'CODEC_UNSUPPORTED
 const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
-/** The last time that a connection ended in less than `TIMEOUT_MS`, which shows that the proxy was keeping up. */
+/**
+ * When a connection last ended within `TIMEOUT_MS` of being opened. Such a short-lived connection shows that the proxy
+ * that corrupts the responses is not overloaded.
+ */
 let keptUpAtMs = performance.now();
 
-/** Reads a fetched partition as a fetcher and a stream would. Returns the number of messages. */
+/** Scans and decodes the fetched records of a partition, as the connector does. Returns the number of messages. */
 function readAll(
   { topic, partition, records, abortedTransactions }: FetchedPartition,
   fromOffset = 0,

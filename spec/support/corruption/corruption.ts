@@ -4,7 +4,10 @@ import { randomOf } from '../randomOf';
 export interface Response {
   /** The response's bytes, including the length prefix. */
   readonly frame: Buffer;
-  /** The request, including its length; null if there is none, as for watch events. */
+  /**
+   * The request that this response answers, including its length prefix. Null for a ZooKeeper watch event or any other
+   * frame without a request.
+   */
   readonly request: Buffer | null;
   /** The previous original response on the same connection. */
   readonly previous: Buffer | null;
@@ -14,8 +17,8 @@ export interface Response {
 export interface Corrupted {
   readonly bytes: Buffer;
   /**
-   * What the proxy does with the connection after sending `bytes`. `hold` is the exception: the proxy delays `bytes`
-   * until it has sent the next response.
+   * What the proxy does after sending `bytes`: keep forwarding (`go-on`), close the connection (`end`), or send nothing
+   * more (`silence`). With `hold`, the proxy sends the next response first, and `bytes` after it.
    */
   readonly then: 'go-on' | 'end' | 'silence' | 'hold';
 }
@@ -31,7 +34,7 @@ export interface Corruption {
   apply(response: Response, chance: Chance): Corrupted | null;
 }
 
-/** Random choices that are the same in each run with the same seed. */
+/** A seeded random generator. The same seed always gives the same choices. */
 export class Chance {
   readonly #next: () => number;
 

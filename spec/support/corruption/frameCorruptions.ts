@@ -1,6 +1,6 @@
 import { changed, framed, goOn, ints, type Chance, type Corruption } from './corruption';
 
-/** Numbers that may break the handling of lengths and counts. */
+/** Edge-case values to write into length and count fields, where they may trip up a parser. */
 export const EXTREMES: readonly number[] = [
   ...[0, 1, 3, 7, 255, 65_536, 20_000_000, 40_000_000, 0x4000_0000, 0x7fff_ffff],
   ...[-1, -2, -4, -5, -8, -9, -12, -13, -16, -20, -0x8000_0000],

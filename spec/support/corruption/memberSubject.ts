@@ -9,7 +9,7 @@ import { reportFailure, runSubject, settled } from './subject';
 export interface MemberSubjectOptions {
   readonly zookeeperConnect: string;
   readonly topic: string;
-  /** The number of groups. Each has one member, which reads everything. */
+  /** The number of consumer groups. Each group has one member, which reads the whole topic. */
   readonly groups: number;
   readonly properties: Partial<ConnectorConfig>;
 }
@@ -58,7 +58,7 @@ function deliveredTo({ read, delivered }: Reader): Map<string, string> {
   return delivered;
 }
 
-/** Seeks failed partitions to their first missing message. */
+/** Restarts each failed partition by seeking to its first undelivered message. Repeats while `isHealing` is set. */
 async function heal(reader: Reader): Promise<void> {
   while (isHealing) {
     const seen = deliveredTo(reader);

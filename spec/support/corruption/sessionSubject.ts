@@ -18,9 +18,9 @@ export interface SessionSubjectOptions {
 /** Sessions are closed after this time, even if requests are still pending. */
 const LIFE_MS = 3000;
 const OPEN_MS = 1000;
-/** The extra time that `open` may take beyond its timeout. */
+/** How long `ZookeeperSession.open` may take to give up after its connection timeout (`OPEN_MS`) has expired. */
 const ABANDON_MS = 500;
-/** The total time that `close` may take. */
+/** How long closing a session may take before it is reported as a failure. */
 const CLOSE_MS = 2000;
 /**
  * The longest session timeout that the client may accept from a server. It is sixty times the requested timeout, which

@@ -12,9 +12,9 @@ export interface Vitals {
   readonly rssBytes: number;
   /** The memory used by the heap and by buffers. */
   readonly usedBytes: number;
-  /** The longest CPU time between two turns of the event loop, since the previous report. */
+  /** The longest time for which the event loop was blocked since the previous report, measured in CPU time. */
   readonly workMs: number;
-  /** The largest buffer requested since the start. */
+  /** The size of the largest buffer that the process has tried to allocate since it started. */
   readonly largestBytes: number;
 }
 
@@ -40,8 +40,8 @@ export function reportFailure(what: string, error?: unknown): void {
 export type Outcomes = Record<string, number>;
 
 /**
- * Waits for `work`, and reports a failure unless it settles within `limitMs`, either with a result that `isRight`
- * accepts or with a ConnectorError. Resolves with undefined if `work` rejects.
+ * Runs `work` and resolves with its result, or with undefined if it rejects. Reports a failure if `work` takes longer
+ * than `limitMs`, returns a result that fails `isRight`, or rejects with anything but a ConnectorError.
  */
 export async function settled<T>(
   what: string,

@@ -19,7 +19,7 @@ const CHILDREN = [8, 12];
 const MULTI = 14;
 const EVENT_XID = -1;
 const FIXED_XIDS = [-1, -2, -4, -8, 0, 1, 0x7fff_ffff, -0x8000_0000];
-/** The error codes for denied access or rejected credentials. They make a member stop for good. */
+/** ZooKeeper's error codes for denied access or rejected credentials. They stop a group member permanently. */
 const REFUSALS = [-102, -114, -115, -124];
 const CODES = Array.from({ length: 130 }, (_, n) => -1 - n).filter((code) => !REFUSALS.includes(code));
 
@@ -76,7 +76,10 @@ function event(type: number, chance: Chance): Buffer {
   return framed(ints(EVENT_XID, 0, 1, 0, type, chance.of([3, 0, -112, 7]), length), path);
 }
 
-/** Creates a corruption that replaces the error code of a response, with each of `codes` in turn. */
+/**
+ * Creates a corruption that replaces the error code of a response. Each time it is applied, it uses the next code in
+ * `codes`.
+ */
 function errorCodes(kind: string, weight: number, codes: readonly number[], isPlausible = false): Corruption {
   let turn = 0;
   return {
@@ -138,7 +141,8 @@ export function zookeeperCorruptions(): readonly Corruption[] {
     ofConnect('another timeout', TIMEOUT_AT, TIMEOUTS),
     ofConnect('another session id', SESSION_AT, [0, -1, 1, 0x7fff_ffff], true),
     ofConnect('another length of the password', PASSWORD_AT, EXTREMES),
-    // Each count and length looks valid by itself, but together they may send a parser into an endless loop.
+    // In the next corruptions, each count and length looks valid by itself, but together they may send a parser into an
+    // endless loop.
     ofBody('endless children', CHILDREN, (chance) =>
       ints(0x7fff_ffff, chance.of([-4, -8, 0]), chance.of([-4, 0, 1])),
     ),

@@ -6,7 +6,10 @@ import { listOffsetsRequest, metadataRequest, produceRequest, type Request } fro
 
 export type { MessageSetOptions, ProducedMessage } from './messageSet';
 
-/** Temporary errors while the cluster settles: unknown topic, no leader, not the leader, too few replicas. */
+/**
+ * The Kafka errors after which a request is retried: unknown topic, no leader, not the leader, and too few replicas.
+ * They occur temporarily while the cluster settles.
+ */
 const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([3, 5, 6, 19]);
 
 const RETRY_DELAY_MS = 30;
@@ -28,8 +31,8 @@ export interface ProducerOptions {
 const PRODUCE_VERSIONS = { 0: 0, 1: 2, 2: 3 } as const;
 
 /**
- * A producer with its own encoder, so that its messages do not depend on the code under test. A send is retried if its
- * connection breaks before the response. Its messages may then be in the log twice.
+ * A Kafka producer for specs. It has its own encoder, so the messages do not depend on the code under test. A send is
+ * retried if the connection breaks before the response arrives, so messages may be written to the log twice.
  */
 export class Producer implements AsyncDisposable {
   readonly #bootstrap: readonly BrokerAddress[];
@@ -49,7 +52,9 @@ export class Producer implements AsyncDisposable {
     this.#magic = magic;
   }
 
-  /** Resolves with the offset of the first message when all in-sync replicas have the messages. */
+  /**
+   * Sends the messages, and waits until all in-sync replicas have them. Resolves with the offset of the first message.
+   */
   async send(
     topic: string,
     partition: number,
@@ -60,7 +65,7 @@ export class Producer implements AsyncDisposable {
     return this.sendRaw(topic, partition, encodeMessageSet(messages, all), all);
   }
 
-  /** Sends these bytes unchanged. `magic` determines the version of the request. */
+  /** Sends an already encoded message set unchanged. `magic` determines the version of the Produce request. */
   async sendRaw(
     topic: string,
     partition: number,

@@ -11,13 +11,13 @@ export interface ProducedAt extends TopicPartition {
 export interface SteadyLoadOptions extends Pick<ProducerOptions, 'magic' | 'attemptMs'> {
   /** The pause between two sends to one partition. By default the topic gets 200 messages per second. */
   readonly pauseMs?: number;
-  /** Additional bytes in each value. */
+  /** The number of padding bytes to append to each message value. */
   readonly paddingBytes?: number;
 }
 
 const MESSAGES_PER_SEND = 3;
 const PAUSE_PER_PARTITION_MS = 15;
-/** The timeout of a send, including retries. It is long enough to stop and restart a broker. */
+/** The timeout of a send, including retries. It is long enough for a send to survive a broker restart. */
 const LIMIT_MS = 90_000;
 
 /**
@@ -48,7 +48,7 @@ export class SteadyLoad implements AsyncDisposable {
     this.grow(partitions);
   }
 
-  /** Produces to this many partitions from now on. New partitions need not have a leader yet. */
+  /** Extends the load to a total of `partitions` partitions. The new partitions do not need to have a leader yet. */
   grow(partitions: number): void {
     for (let partition = this.#loops.length; partition < partitions; partition += 1) {
       const stop = new AbortController();
@@ -75,7 +75,10 @@ export class SteadyLoad implements AsyncDisposable {
     return this.produced;
   }
 
-  /** Stops the load without waiting for the sends in flight, because the spec has ended, perhaps with a failure. */
+  /**
+   * Stops the load without waiting for the sends in flight. Their results no longer matter, because the spec has
+   * already finished or failed.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#producer.close();
     await this.stop().catch(() => undefined);

@@ -27,7 +27,9 @@ export class ByteWriter {
     return this.int16(bytes.length).raw(bytes);
   }
 
-  /** Writes the length of a string or array in a flexible version. Works only for lengths up to 126. */
+  /**
+   * Writes the length of a compact string or array, as used by flexible API versions. Works only for lengths up to 126.
+   */
   compactLength(length: number): this {
     return this.int8(length + 1);
   }

@@ -4,7 +4,9 @@ import { crc32 } from '@node-rs/crc32';
 
 import { ByteWriter } from './bytes';
 
-/** One entry of a message set, including entries that no correct producer creates. */
+/**
+ * Describes one message for `craftedSet` to encode. It may be invalid on purpose, for example with a wrong checksum.
+ */
 export interface CraftedMessage {
   readonly offset: number;
   readonly value: Buffer | string;

@@ -1,8 +1,9 @@
 import { ByteReader, ByteWriter } from './bytes';
 
 /**
- * An encoded Kafka request, and the function that decodes its response. This file has the few requests that specs send.
- * Their oldest versions work with brokers from 0.8.2 to 3.9. Some also have a newer version for Kafka 4.
+ * An encoded Kafka request, and the function that decodes its response. This file builds the few requests that specs
+ * send. The oldest version of each request works with brokers from 0.8.2 to 3.9. Some requests can also be built in a
+ * newer version for Kafka 4.
  */
 export interface Request<T> {
   readonly apiKey: number;
@@ -14,7 +15,7 @@ export interface Request<T> {
 export interface PartitionMetadata {
   readonly partition: number;
   readonly errorCode: number;
-  /** The broker id; -1 while there is no leader. */
+  /** The id of the partition's leader; -1 while there is no leader. */
   readonly leader: number;
   readonly isr: readonly number[];
 }

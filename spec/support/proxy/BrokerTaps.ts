@@ -7,13 +7,19 @@ export class BrokerTaps implements AsyncDisposable {
   readonly #kafka: string;
   readonly #clients: string;
 
-  /** By default, only clients whose id starts with "member" are affected; producers and other brokers are not. */
+  /**
+   * The taps affect only clients whose client id starts with `clients`. The default, "member", leaves the traffic of
+   * producers and other brokers alone.
+   */
   constructor(kafka: string, clients = 'member') {
     this.#kafka = kafka;
     this.#clients = clients;
   }
 
-  /** For `brokerProperties` of a cluster: starts the broker's tap if it has none, and returns the settings that advertise it. */
+  /**
+   * Starts a tap for the broker if it has none, and returns the settings that make the broker advertise the tap's
+   * address. Pass this function as a cluster's `brokerProperties` option.
+   */
   readonly advertise = async (broker: BrokerAddress): Promise<Record<string, string>> => {
     const tap = this.#byId.get(broker.id) ?? (await KafkaTap.start(broker, this.#clients));
     tap.proxy.target = broker;
@@ -42,7 +48,7 @@ export class BrokerTaps implements AsyncDisposable {
   }
 }
 
-/** The settings that make a broker of that release advertise this address. */
+/** Returns the settings that make a broker of the Kafka release `kafka` advertise the given host and port. */
 export function advertising(kafka: string, { host, port }: ServerAddress): Record<string, string> {
   if (!kafka.startsWith('0.8')) return { 'advertised.listeners': `PLAINTEXT://${host}:${port}` };
   return { 'advertised.host.name': host, 'advertised.port': String(port) };

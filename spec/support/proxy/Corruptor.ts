@@ -16,7 +16,10 @@ export interface CorruptorOptions {
   readonly share: (response: Response) => number;
   /** Whether `frame` is the response to `request`. Both include their length prefix. */
   readonly isResponse: (request: Buffer, frame: Buffer) => boolean;
-  /** If the server closes the connection without answering `request`, this supplies a substitute response to corrupt. */
+  /**
+   * Builds a substitute response if the server closes the connection without answering `request`. The substitute may
+   * then be corrupted like a real response.
+   */
   readonly instead?: (request: Buffer) => Buffer;
 }
 
@@ -33,7 +36,7 @@ export function byCorrelationId(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(CORRELATION_AT.request) === frame.readInt32BE(CORRELATION_AT.response);
 }
 
-/** A connection with the state that corruptions need. */
+/** One proxied connection, and the state that is needed to corrupt its responses. */
 interface Carried {
   readonly link: Link;
   readonly logged: LoggedLink;
@@ -44,12 +47,12 @@ interface Carried {
   held: { readonly kind: string; readonly bytes: Buffer } | null;
 }
 
-/** Corrupts the responses that pass a proxy in front of a ZooKeeper or Kafka server. */
+/** A proxy in front of a ZooKeeper or Kafka server that corrupts the responses on their way to the client. */
 export class Corruptor implements AsyncDisposable {
   readonly proxy: FaultProxy;
   /** Whether responses are corrupted. Until a spec sets this, they all pass unchanged. */
   isCorrupting = false;
-  /** The number of responses so far. */
+  /** The number of responses that the proxy has handled so far, whether or not it corrupted them. */
   passedCount = 0;
   readonly log: CorruptionLog;
   readonly #options: CorruptorOptions;

@@ -5,7 +5,9 @@ import { HeldPort } from '../../../lib/testing/network/HeldPort';
 import { HOST, type ServerAddress } from '../cluster/clusterFiles';
 import { Link, type Direction, type Faults } from './Link';
 
-/** Called for each new connection, to forward its data and its close in both directions. */
+/**
+ * A function that the proxy calls for each new connection. It must forward data and close events in both directions.
+ */
 export type Carrier = (link: Link) => void;
 
 /** A carrier that forwards all bytes unchanged. */
@@ -67,12 +69,15 @@ export class FaultProxy implements Faults, AsyncDisposable {
     return this;
   }
 
-  /** From now on, bytes in that direction do not arrive, and nobody is notified. New connections are still accepted. */
+  /**
+   * Stops forwarding bytes in `direction` until `heal` is called. Existing connections stay open, and new connections
+   * are still accepted.
+   */
   blackHole(direction: Direction | 'both' = 'both'): void {
     this.#silence(direction === 'both' ? ['requests', 'responses'] : [direction]);
   }
 
-  /** Ends a black hole. Everything sent in the meantime arrives, as after TCP's retransmission. */
+  /** Undoes `blackHole`. The bytes that were held back are delivered, as if TCP had retransmitted them. */
   heal(): void {
     this.#silence([]);
   }
@@ -82,7 +87,7 @@ export class FaultProxy implements Faults, AsyncDisposable {
     for (const link of this.#links) if (!link.isSpared) link.reset();
   }
 
-  /** Resets the connections and refuses new ones, as if nothing listened there. */
+  /** Resets the open connections and refuses new ones, as if nothing were listening on the proxy's port. */
   async refuse(): Promise<void> {
     this.cut();
     this.#heldPort = await HeldPort.of(this.#server);

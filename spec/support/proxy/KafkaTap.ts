@@ -24,7 +24,7 @@ export interface HeldResponse {
   release(errorCode?: number): void;
 }
 
-/** A request that is still on its way to the broker. */
+/** A request that the tap holds back, so that the broker has not received it yet. */
 export interface DelayedRequest {
   /** Resolves when the client has sent the request. */
   readonly sent: Promise<void>;
@@ -42,7 +42,10 @@ export interface Rewrite {
   stop(): void;
 }
 
-/** The data that a client receives for a fetch, and whether the connection ends after it. */
+/**
+ * The bytes that a client receives in place of a Fetch response. With `{ last }`, the tap sends those bytes and then
+ * closes the connection, or resets it if `isReset` is true.
+ */
 export type Tampered = Buffer | { readonly last: Buffer; readonly isReset?: boolean };
 
 export interface MetadataRequest {
@@ -67,11 +70,11 @@ export class KafkaTap implements AsyncDisposable {
   readonly proxy: FaultProxy;
   /** Called with each Fetch response, including its length prefix. Returns what the client receives instead. */
   tamper: (response: Buffer) => Tampered = (response) => response;
-  /** Whether connections are reset at their next request. */
+  /** If true, the tap resets a connection as soon as the client sends a request on it. */
   isRefusing = false;
   /**
-   * Whether to drop ApiVersions requests. A real Kafka 0.9 broker never responds to them, and they can make it lose
-   * other requests.
+   * Whether to drop ApiVersions requests. A real Kafka 0.9 broker never answers such a request, and may lose other
+   * requests after receiving one.
    */
   dropsApiVersions = false;
   readonly #clients: string;
@@ -87,8 +90,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * @param target - if the broker does not run yet, set `proxy.target` later
-   * @param clients - only clients whose id starts with this are recorded, and affected by the faults of tap and proxy
+   * @param target - The broker's address. If the broker is not running yet, omit this and set `proxy.target` later.
+   * @param clients - A client id prefix. The tap records requests and injects faults only for clients that match it.
    */
   static async start(target: ServerAddress = { host: HOST, port: 0 }, clients = ''): Promise<KafkaTap> {
     const tap = new KafkaTap(target, clients);
@@ -147,7 +150,7 @@ export class KafkaTap implements AsyncDisposable {
     return new Set(own.map(({ link }) => link).filter(({ client }) => !client.destroyed)).size;
   }
 
-  /** Holds back the next response of this kind, and those after it on the same connection. */
+  /** Holds back the next response to an `api` request. Later responses on the same connection wait behind it. */
   hold(api: ApiName, clientId?: string): HeldResponse {
     let release: HeldResponse['release'] = () => undefined;
     const released = new Promise<number | undefined>((resolve) => (release = resolve));
@@ -158,8 +161,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * Changes all responses of this kind, in whichever version they come. `change` returns the new fields, or undefined to
-   * leave a response alone.
+   * Changes all responses to `api` requests, in any version of that API. `change` returns the new fields, or undefined
+   * to leave a response unchanged.
    */
   rewrite<A extends ClientApiName>(
     api: A,
@@ -178,8 +181,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * Holds back the next request of this kind until `deliver` is called, even if the client closes its connection
-   * meanwhile.
+   * Holds back the client's next `api` request until `deliver` is called. The request can still be delivered after the
+   * client has closed its connection.
    */
   delay(api: ApiName, clientId: string): DelayedRequest {
     const frame = new Promise<Buffer>((keep) => this.#delays.push({ api, clientId, keep }));
@@ -195,7 +198,7 @@ export class KafkaTap implements AsyncDisposable {
     };
   }
 
-  /** Drops all requests of this kind, until the returned function is called. */
+  /** Drops all `api` requests from this client, until the returned function is called. */
   drop(api: ApiName, clientId: string): () => void {
     const rule = { api, clientId };
     this.#drops.add(rule);

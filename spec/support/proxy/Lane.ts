@@ -13,7 +13,7 @@ export class Lane {
     if (this.#waiting.length === 1) this.flush();
   }
 
-  /** Delivers the waiting frames after this time, like a TCP retransmission. */
+  /** Delivers the waiting frames in `ms` milliseconds, as if TCP had retransmitted them. */
   resumeIn(ms: number): void {
     if (this.#waiting.length === 0) return;
     this.#timer ??= setTimeout(() => {

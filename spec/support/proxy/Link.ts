@@ -6,7 +6,7 @@ import { Lane } from './Lane';
 
 export type Direction = 'requests' | 'responses';
 
-/** The faults that a proxy has at the moment. */
+/** The network faults that a proxy is currently injecting. */
 export interface Faults {
   /** Latency added in each direction. */
   readonly delayMs: number;
@@ -21,7 +21,10 @@ export class Link {
   isMuted = false;
   /** If set, the faults of the proxy do not affect this connection. */
   isSpared = false;
-  /** Returns true while this one connection is black-holed in that direction, in addition to the proxy's faults. */
+  /**
+   * Returns true while this particular connection is black-holed in `direction`. The faults of the whole proxy apply
+   * independently of this function.
+   */
   isSilent: (direction: Direction) => boolean = () => false;
   readonly lanes = { requests: this.#newLane('requests'), responses: this.#newLane('responses') };
   readonly #faults: Faults;
@@ -45,8 +48,8 @@ export class Link {
   }
 
   /**
-   * Calls `arrive` after the proxy's added latency, but not while `direction` is black-holed. Calls for the same
-   * direction keep their order.
+   * Calls `arrive` once the proxy's added latency has passed. If `direction` is black-holed, the call waits until the
+   * black hole ends. Callbacks for the same direction run in order.
    */
   pass(direction: Direction, arrive: () => void): void {
     this.lanes[direction].send(this.isSpared ? 0 : this.#faults.delayMs, arrive);

@@ -3,13 +3,19 @@ import { FaultProxy, passBytes } from './FaultProxy';
 import { KafkaRequest } from './kafkaFrames';
 import type { Link } from './Link';
 
-/** Puts a proxy in front of each broker. Each fault affects only one client id, so groups can share the cluster. */
+/**
+ * Puts a proxy in front of each broker to inject network faults. Each fault affects only one client id, so other
+ * consumer groups can use the same cluster undisturbed.
+ */
 export class MemberRoutes implements AsyncDisposable {
   readonly #proxies: FaultProxy[] = [];
   readonly #clientIds = new Map<Link, string | null>();
   readonly #silent = new Set<string | null>();
 
-  /** For `brokerProperties` of a cluster: starts the broker's proxy, and returns the settings that advertise it. */
+  /**
+   * Starts a proxy for the broker, and returns the settings that make the broker advertise the proxy's address. Pass
+   * this function as a cluster's `brokerProperties` option.
+   */
   readonly advertise = async (broker: BrokerAddress): Promise<Record<string, string>> => {
     const proxy = await FaultProxy.to(broker, (link) => this.#carry(link));
     this.#proxies.push(proxy);

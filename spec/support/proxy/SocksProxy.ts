@@ -12,8 +12,8 @@ const HOST_UNREACHABLE = 4;
 const reply = (status: number): Buffer => Buffer.from([VERSION, status, 0, 1, 0, 0, 0, 0, 0, 0]);
 
 /**
- * A minimal SOCKS 5 proxy. It does no DNS look-ups and connects only to loopback, so it assumes that each short SOCKS
- * message arrives in one chunk.
+ * A minimal SOCKS 5 proxy that does no DNS lookups. It assumes that each short SOCKS message arrives in one chunk,
+ * which is safe because all its connections use the loopback interface.
  */
 export class SocksProxy implements Disposable {
   /** The loopback port to which the proxy connects for each `host:port`. Other targets are unreachable. */

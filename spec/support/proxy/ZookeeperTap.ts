@@ -32,7 +32,10 @@ export interface ZookeeperRecord {
   /** When the proxy received this request or watch event, as a sequence number from `nextInOrder`. */
   readonly sentAt: number;
   readonly sentMs: number;
-  /** The sequence number at which the response was passed to the client; Infinity until then. */
+  /**
+   * When the proxy forwarded the response to the client, as a sequence number from `nextInOrder`. It is Infinity until
+   * then.
+   */
   respondedAt: number;
   respondedMs: number;
   /** 0 for success, else ZooKeeper's error code; null until the server has responded. */
@@ -194,8 +197,8 @@ export class ZookeeperTap implements AsyncDisposable {
 }
 
 /**
- * Removes and returns the oldest pending request with this xid. Responses come in the order of the requests, except for
- * those with a fixed xid, such as pings.
+ * Removes and returns the oldest pending request with this xid. The search is needed because responses with a fixed
+ * xid, such as those to pings, may arrive out of order.
  */
 function takeBy(
   pending: { readonly xid: number | null; readonly record: ZookeeperRecord }[],

@@ -2,9 +2,9 @@ import { errorCodeOf, NONE } from '../../../lib/testing/kafka/protocol/errorCode
 import type { KafkaRequest } from './kafkaFrames';
 
 /**
- * Imitates a real coordinator that has been replaced without noticing: it accepts heartbeats, but fails commits because
- * it cannot replicate them. Returns the response to `request`, or null for other kinds of request. Specs need this
- * because an isolated embedded broker gives up its coordinator role instead.
+ * Answers `request` like a real group coordinator that has been replaced but has not noticed yet. Such a coordinator
+ * accepts heartbeats, but fails commits because it cannot replicate them. Returns null for other requests. Specs need
+ * this imitation because the embedded broker gives up its coordinator role when it is isolated.
  */
 export function responseOfDeposed(request: KafkaRequest, kafka: string): Buffer | null {
   if (request.api === 'Heartbeat') return request.writeResponse('Heartbeat', { errorCode: NONE });

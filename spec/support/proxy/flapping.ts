@@ -4,7 +4,10 @@ import type { Carrier } from './FaultProxy';
 /** When a connection ends: after this many bytes of the server's responses, or this long after it was accepted. */
 export type Flap = { readonly afterBytes: number } | { readonly afterMs: number };
 
-/** Returns a carrier that cuts every connection. It calls `next` for each new connection, to decide when. */
+/**
+ * Returns a connection handler for `FaultProxy` that cuts every connection. The handler calls `next` for each new
+ * connection to decide when to cut it.
+ */
 export function flapping(next: () => Flap): Carrier {
   return (link) => {
     const { client, server } = link;

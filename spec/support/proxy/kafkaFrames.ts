@@ -30,7 +30,7 @@ export function topicNameOf(id: string): string | undefined {
   return TOPIC_NAMES.get(id);
 }
 
-/** Adds the names of topics to a message whose version has only their ids. */
+/** Fills in the topic names of a request or response whose API version identifies topics only by id. */
 function withTopicNames<M extends object>(message: M): M {
   const named = (entry: unknown): unknown => {
     if (typeof entry !== 'object' || entry === null || !('topicId' in entry)) return entry;

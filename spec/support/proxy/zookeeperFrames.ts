@@ -63,7 +63,10 @@ const OPS: ReadonlyMap<number, ZookeeperOp> = new Map([
 
 const NOTHING = { path: null, data: null, watch: false, ephemeral: false } as const;
 
-/** Decodes every frame of a client except the first one of its connection, a connect request without a header. */
+/**
+ * Decodes a request from a client. Do not use this for the first frame of a connection, which is a connect request and
+ * has no header.
+ */
 export function decodeRequest(frame: Buffer): DecodedRequest {
   const cursor = new ByteCursor(frame);
   const xid = cursor.int32();
@@ -76,7 +79,10 @@ export function connectRequest(): DecodedRequest {
   return { xid: null, op: 'connect', ...NOTHING };
 }
 
-/** Decodes every frame of a server except the first one of its connection. */
+/**
+ * Decodes a response or watch event from the server. Use `sessionOf` instead for the first frame of a connection, which
+ * is the connect response.
+ */
 export function decodeReply(frame: Buffer): DecodedReply {
   const cursor = new ByteCursor(frame);
   const xid = cursor.int32();
@@ -99,7 +105,7 @@ export function sessionOf(frame: Buffer): SessionKey {
   return { name: `0x${id.readBigUInt64BE().toString(16)}`, id, password: frame.subarray(20, 20 + length) };
 }
 
-/** Returns null if the frame is a response and not a watch event. */
+/** Decodes a watch event. Returns null if the frame is an ordinary response. */
 export function eventOf({ xid, body }: DecodedReply): DecodedEvent | null {
   if (xid !== EVENT_XID) return null;
   const cursor = new ByteCursor(body);

@@ -1,5 +1,8 @@
 interface Lost {
-  /** The first offset that cannot be read. If it is null or absent, the next expected offset is used. */
+  /**
+   * The first offset that cannot be read. If it is null or absent, the decoder reports the offset that it expected
+   * next.
+   */
   readonly firstOffset?: bigint | null;
   /** The last offset that cannot be read. If it is absent, only the first offset is lost. */
   readonly lastOffset?: bigint;

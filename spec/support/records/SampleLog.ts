@@ -51,7 +51,10 @@ export class SampleLog {
     }
   }
 
-  /** Appends a compressed set of format 0 or 1, nested in `timesMore` further compressed sets. */
+  /**
+   * Appends a compressed message set of format 0 or 1. `timesMore` is the number of extra layers of compression to wrap
+   * around the set.
+   */
   wrapped(magic: 0 | 1, codec: number, style: number, timesMore = 0, innerMagic: 0 | 1 = magic): void {
     const offsets = Array.from({ length: this.#few() }, () => this.#take());
     const last = offsets.at(-1) ?? 0;
@@ -124,7 +127,7 @@ export class SampleLog {
     if (last !== undefined) this.#entries.push(last);
   }
 
-  /** Appends the start of another entry, cut off by the size limit of the fetch. */
+  /** Appends a truncated batch, as a broker does when it reaches the size limit of a fetch. */
   cutOff(): void {
     const more = encodeBatch({ baseOffset: this.#offset, records: [this.#record(0)] });
     this.#entries.push(more.subarray(0, this.#chance.between(1, more.length)));

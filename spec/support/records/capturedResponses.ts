@@ -15,7 +15,7 @@ export function capturedTopics(): CapturedTopic[] {
     .map((file) => JSON.parse(readFileSync(path.join(FOLDER, file), 'utf8')) as CapturedTopic);
 }
 
-/** Responses of real brokers, for each version and codec. */
+/** Returns the Fetch responses that were captured from real brokers, for each Fetch version and codec. */
 export function capturedResponses(): Sample[] {
   return capturedTopics().flatMap(({ kafka, topic, captures }) =>
     captures.flatMap(({ fetchVersions, offset, body }) =>

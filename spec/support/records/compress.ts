@@ -13,7 +13,10 @@ export const ZSTD = 4;
 /** All codecs except "none". */
 export const CODECS = [GZIP, SNAPPY, LZ4, ZSTD] as const;
 
-/** The different ways in which producers use each codec. */
+/**
+ * The encoders for each codec. Most codecs have several, because producers differ in framing, block size and other
+ * options.
+ */
 const STYLES: Readonly<Record<number, readonly ((bytes: Buffer) => Buffer)[]>> = {
   [NO_CODEC]: [(bytes) => bytes],
   [GZIP]: [(bytes) => gzipSync(bytes, { level: 1 }), (bytes) => gzipSync(bytes, { level: 9 })],

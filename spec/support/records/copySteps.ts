@@ -3,7 +3,10 @@ export interface CopyStep {
   readonly literals: Buffer;
   /** How many bytes back the copy starts; 0 for no copy. */
   readonly distance: number;
-  /** How many bytes are copied. If this exceeds `distance`, they are repeated. */
+  /**
+   * The number of bytes to copy. If it exceeds `distance`, the copy overlaps its own output, so the last `distance`
+   * bytes repeat.
+   */
   readonly length: number;
 }
 
@@ -13,8 +16,8 @@ const MAX_DISTANCE = 0xffff;
 const TAIL_BYTES = 12;
 
 /**
- * Splits bytes into literals and copies for the lz4 and snappy encoders. It takes the first match of four bytes that it
- * finds, which is enough to produce all kinds of copies.
+ * Splits bytes into literals and copies for the lz4 and snappy encoders. The search takes the first four-byte match
+ * that it finds. That is enough for the specs, which only need every kind of copy to occur.
  */
 export function copySteps(bytes: Buffer): CopyStep[] {
   const steps: CopyStep[] = [];

@@ -15,7 +15,7 @@ export interface SpecRecord {
   readonly headers?: readonly SpecHeader[];
 }
 
-/** A record batch (format 2). Missing fields get the values of a producer without transactions. */
+/** A record batch (format 2). Omitted fields default to the values that a non-transactional producer would write. */
 export interface SpecBatch {
   readonly baseOffset: number | bigint;
   readonly records: readonly SpecRecord[];
@@ -23,7 +23,8 @@ export interface SpecBatch {
   /** Which variant of the codec's encoding to use. See `STYLES` in compress.ts. */
   readonly style?: number;
   /**
-   * Default: the `offsetDelta` of the last record. A larger value imitates a batch whose end was removed by compaction.
+   * The batch's last offset, relative to `baseOffset`. Default: the `offsetDelta` of the last record. A larger value
+   * imitates a batch whose last records were removed by compaction.
    */
   readonly lastOffsetDelta?: number;
   readonly baseTimestamp?: number | bigint;

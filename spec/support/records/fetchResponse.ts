@@ -35,7 +35,7 @@ export interface FetchResponse {
   readonly topics: readonly TopicResponse[];
 }
 
-/** What a field of a response holds, which determines how it can be damaged. */
+/** The kind of data in a field of a response. The fuzzer uses it to choose which fields to damage. */
 export type FieldKind = 'count' | 'length' | 'number' | 'name' | 'records';
 
 export interface Field {

@@ -12,10 +12,15 @@ export interface NotOpened {
   readonly why: string;
 }
 
-/** Decompresses any zstd frame. Throws TooLarge, or any other error if the frame is damaged. */
+/**
+ * Decompresses any zstd frame. Throws `TooLarge` if the result exceeds `maxBytes`, and some other error if the frame is
+ * damaged.
+ */
 export type ZstdReader = (bytes: Buffer, maxBytes: number) => Buffer;
 
-/** Decompresses a payload of the message format `magic`, or returns the reason why this is impossible. */
+/**
+ * Decompresses the payload of a message or batch whose format version is `magic`. If that fails, returns the reason.
+ */
 export function openCompressed(
   codec: number,
   magic: number,

@@ -8,8 +8,8 @@ const MAX_BLOCK_BYTES = [0, 0, 0, 0, 65_536, 262_144, 1_048_576, 4_194_304];
 const uint32LE = (reader: SlowReader): number => reader.take(4).readUInt32LE();
 
 /**
- * Reads the length of a literal or a copy. If the four bits in the token (`first`) are 15, the following bytes are
- * added, up to and including the first that is not 255.
+ * Reads the length of a literal or a copy. `first` is the four-bit length from the lz4 token. If it is 15, more bytes
+ * are read and added to the length, until a byte other than 255 has been added.
  */
 function length(reader: SlowReader, first: number): number {
   let sum = first;
@@ -39,8 +39,8 @@ function block(bytes: Buffer, out: number[], windowAt: number, limitBytes: numbe
 }
 
 /**
- * Decompresses one lz4 frame. In messages of format 0, the header checksum may include the magic number, as in old
- * Kafka releases.
+ * Decompresses one lz4 frame. For message format 0, a header checksum that also covers the frame's magic number is
+ * accepted, because old Kafka releases compute it that way.
  */
 export function readLz4(bytes: Buffer, maxBytes: number, magic: number): Buffer {
   const reader = new SlowReader(bytes);

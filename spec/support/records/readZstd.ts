@@ -17,7 +17,8 @@ interface FrameHeader {
 
 /**
  * Decompresses a zstd frame whose blocks are raw or repeat one byte (RLE). Returns null if the input has entropy
- * coding, a checksum or several frames. A full decoder would be as long as all the other reference decoders together.
+ * coding, a checksum or several frames. These are not supported, because a full zstd decoder would need as much code as
+ * all the specs' other decoders together.
  */
 export function readPlainZstd(bytes: Buffer, maxBytes: number): Buffer | null {
   const reader = new SlowReader(bytes);

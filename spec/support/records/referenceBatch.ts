@@ -114,9 +114,10 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
 }
 
 /**
- * Returns the last offset of a batch with a wrong checksum. The last offset in the header (`stated`) may itself be
- * damaged, so it is capped by the next entry's offset and by the record count. The record count is ignored if the batch
- * would then end below the requested offset, because a compacted batch spans more offsets than it has records.
+ * Estimates the last offset of a batch whose checksum is wrong. The last offset in the header (`stated`) may itself be
+ * damaged, so the result is capped by the next entry's offset and by the record count. The record count is not used if
+ * it would put the end of the batch below the requested offset. That can happen after compaction, when a batch spans
+ * more offsets than it has records.
  */
 function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
   const firstOffset = entry.readBigInt64BE(0);
@@ -139,7 +140,10 @@ function* readRecords(header: BatchHeader, payload: Buffer): Generator<PlacedRec
   const reader = new SlowReader(payload);
   const { firstOffset, lastOffset, count } = header;
   let before = firstOffset - 1n;
-  /** Creates the error for damage that hides the record boundaries, so that the rest of the batch is lost. */
+  /**
+   * Creates the error for damage after which the next record cannot be located. The error reports the rest of the batch
+   * as lost.
+   */
   const lost = (why: string): DecodingError =>
     new DecodingError('MESSAGE_CORRUPT', why, { firstOffset: before + 1n, lastOffset });
   if (count < 0n || (count === 0n && payload.length > 0)) {

@@ -75,7 +75,7 @@ export class ReferenceDecoder {
   readonly #options: ReferenceOptions;
   readonly #messages: ReferenceMessage[] = [];
   readonly #transactions: ReferenceTransactions;
-  /** The largest offset of the entries so far. */
+  /** The largest offset among the messages and batches that have been read so far. */
   #largest = -1n;
   /** Messages below this offset are skipped. */
   #nextOffset: bigint;
@@ -87,7 +87,7 @@ export class ReferenceDecoder {
     this.#transactions = new ReferenceTransactions(options.aborted);
   }
 
-  /** Decodes to the end or to the first failure. */
+  /** Decodes the messages in `bytes`, and stops at the first failure. */
   decode(bytes: Buffer): ReferenceResult {
     const failure = this.#failureIn(() => this.#fetchedSet(bytes));
     return { messages: this.#messages, failure, setsOpened: this.#setsOpened };

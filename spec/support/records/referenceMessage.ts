@@ -22,7 +22,8 @@ export interface Entry {
 
 /** Reads one entry of format 0 or 1: offset, size, checksum, magic, attributes, timestamp (format 1), key and value. */
 export function readEntry(entry: Buffer, offset: bigint, wrapper: TimeOfWrapper | null): Entry {
-  // A wrapper has the offset of its last inner message, so the first lost offset is unknown for a compressed set.
+  // If this entry is damaged, the error reports these offsets as lost. For a compressed set, the first offset is
+  // unknown, because the wrapper has only the offset of its last inner message.
   const lost = { firstOffset: (entry.readUInt8(17) & 7) === 0 ? offset : null, lastOffset: offset };
   const reader = new SlowReader(entry.subarray(12));
   const checksum = BigInt.asUintN(32, reader.int(4));
@@ -61,9 +62,9 @@ function timeOf(own: bigint | null, isAppend: boolean, wrapper: TimeOfWrapper | 
 }
 
 /**
- * Returns the entries of a decompressed set, with absolute offsets. In format 1, inner offsets may start anywhere, and
- * the last entry has the offset of the wrapper. In format 0, or if the wrapper's offset is 0, inner offsets are already
- * absolute.
+ * Returns the entries of a decompressed set, with absolute offsets. In format 1, the inner offsets are relative, so
+ * they are shifted until the last entry has the wrapper's offset. In format 0, or if the wrapper's offset is 0, the
+ * inner offsets are already absolute.
  */
 export function readInnerSet(
   bytes: Buffer,

@@ -126,7 +126,10 @@ function nothingOf(partition: number, chance: Chance): PartitionResponse {
   };
 }
 
-/** Valid responses for each version, with all its formats and codecs. The same seed gives the same responses. */
+/**
+ * Builds valid Fetch responses that cover the message formats and codecs of each version in `FETCH_VERSIONS`. The same
+ * seed gives the same responses.
+ */
 export function sampleResponses(seed: number): Sample[] {
   const chance = new Chance(seed);
   return FETCH_VERSIONS.flatMap((version) => {

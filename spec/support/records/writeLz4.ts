@@ -8,7 +8,7 @@ const BLOCK_DESCRIPTOR = 0x40;
 const UNCOMPRESSED_BIT = 0x8000_0000;
 
 export interface Lz4Style {
-  /** The size of each block except the last. More than 65,536 makes the frame invalid. */
+  /** The size of each block except the last. A size above 65,536 bytes makes the frame invalid. */
   readonly blockBytes?: number;
   readonly blockChecksums?: boolean;
   readonly contentChecksum?: boolean;

@@ -87,8 +87,8 @@ function ofPayload(
 }
 
 /**
- * Creates a corruption that rewrites one varint in a record. If that changes the record's size, its length field is
- * updated in half of the cases.
+ * Creates a corruption that rewrites one varint in a record. If the record's size changes as a result, the record's
+ * length field is updated with a probability of 50%.
  */
 function ofNumber(
   kind: string,
@@ -112,7 +112,7 @@ function ofNumber(
   );
 }
 
-/** Returns how many bytes a padded varint gets: `payloadBytes`, but no fewer than it has now. */
+/** Returns the size to pad a varint to: `payloadBytes`, or the varint's current size if that is larger. */
 function stretched({ from, to }: Varint, payloadBytes: number): number {
   return Math.max(to - from, payloadBytes);
 }

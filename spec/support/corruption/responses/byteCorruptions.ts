@@ -66,7 +66,10 @@ function blind(kind: string, change: ChangeRecords): ByteCorruption {
   };
 }
 
-/** Creates a corruption that overwrites one field of the given kinds in a response. No other byte changes or moves. */
+/**
+ * Creates a corruption that overwrites a random field of a response, chosen among the fields whose kind is in `kinds`.
+ * No other byte changes or moves.
+ */
 function field(kind: string, kinds: readonly FieldKind[], weight: number): ByteCorruption {
   return {
     kind,
@@ -85,7 +88,7 @@ function field(kind: string, kinds: readonly FieldKind[], weight: number): ByteC
   };
 }
 
-/** Corruptions of the layout of a response. */
+/** Corruptions of the encoded bytes of a whole Fetch response, which may make the response impossible to parse. */
 export const responseCorruptions: readonly ByteCorruption[] = [
   blind('a flipped bit in the response', flipped),
   blind('overwritten bytes in the response', set),

@@ -10,14 +10,14 @@ import { flipBit, wrongInt32 } from './wrongNumbers';
 const XERIAL_HEADER_BYTES = 16;
 const XERIAL_FIRST = 0x82;
 /**
- * The decompressed size of a compression bomb. It is larger than any message set in the sample responses, and larger
- * than the fuzzer allows a set to be after decompression.
+ * The decompressed size of a compression bomb. It exceeds both the fuzzer's limit for a decompressed message set and
+ * the size of every set in the sample responses.
  */
 const BOMB_BYTES = 3_000_000;
 
 /**
- * Caches a compression bomb for each codec and variant of that codec (`style`). A bomb is a small payload that
- * decompresses to `BOMB_BYTES`.
+ * Caches compression bombs by codec and encoding variant (`style`). A bomb is a small payload that decompresses to
+ * `BOMB_BYTES` bytes.
  */
 const BOMBS = new Map<string, Buffer>();
 
@@ -97,7 +97,7 @@ function damagedLength({ codec, bytes }: Payload, context: CorruptionContext): B
   return null;
 }
 
-/** Corruptions of compressed bytes and their content. */
+/** Corruptions that damage or replace the compressed payload of a message or record batch. */
 export const compressedCorruptions: readonly RecordCorruption[] = [
   ofCompressed(
     'compressed bytes',

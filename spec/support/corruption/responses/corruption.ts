@@ -1,7 +1,7 @@
 import type { Chance } from '../corruption';
 import type { EncodedResponse, FetchResponse, SpecFetchVersion } from '../../records/fetchResponse';
 
-/** What a corruption may use besides the data that it damages. */
+/** The inputs that a corruption gets in addition to the data that it damages. */
 export interface CorruptionContext {
   readonly chance: Chance;
   /** Records taken from a different response, which a corruption can mix into the data that it damages. */

@@ -9,8 +9,8 @@ export const SIZE_AT = 8;
 export const HEADER_BYTES = 12;
 export const MAGIC_AT = 16;
 /**
- * The position of the attributes byte that holds the codec, in a message of format 0 or 1. A batch has two attributes
- * bytes, and `BATCH_ATTRIBUTES_AT` is the position of the second, which holds the codec.
+ * These two constants give the position of the attributes byte that holds the codec. A message of format 0 or 1 has
+ * only one attributes byte. A record batch has two, and the codec is in the second.
  */
 const OLD_ATTRIBUTES_AT = 17;
 const BATCH_ATTRIBUTES_AT = 22;
@@ -99,7 +99,10 @@ function payloadAt(entry: Buffer): number | null {
   return entry.readInt32BE(valueLengthAt) === entry.length - valueLengthAt - 4 ? valueLengthAt + 4 : null;
 }
 
-/** Decompresses a payload with the reference decoders. Returns null if it is not compressed, or if that fails. */
+/**
+ * Decompresses a payload with the specs' own decoders. Returns null if the payload is not compressed or cannot be
+ * decompressed.
+ */
 export function openedPayload({ codec, magic, bytes }: Payload): Buffer | null {
   if (codec === 0) return null;
   const opened = openCompressed(codec, magic, bytes, MAX_OPENED_BYTES, () => {

@@ -13,7 +13,10 @@ import {
 } from './entries';
 import { flipBit, putWrongInt32, putWrongInt64 } from './wrongNumbers';
 
-/** Creates a corruption that changes one random entry among those that `change` applies to. */
+/**
+ * Creates a corruption that applies `change` to one random entry (a message or a record batch). If `change` returns
+ * null, the next entry is tried.
+ */
 export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCorruption {
   return {
     kind,
@@ -40,7 +43,7 @@ function ofEntries(
   };
 }
 
-/** Corruptions of the sequence of entries. */
+/** Corruptions that remove, repeat, reorder, insert or replace whole entries of a message set. */
 export const rowCorruptions: readonly RecordCorruption[] = [
   ofEntries('a missing entry', (entries, at) => entries.toSpliced(at, 1)),
   ofEntries('a repeated entry', (entries, at) => entries.toSpliced(at, 0, ...entries.slice(at, at + 1))),
@@ -59,7 +62,7 @@ export const rowCorruptions: readonly RecordCorruption[] = [
   ),
 ];
 
-/** Corruptions of fields that all entries have. */
+/** Corruptions that work on entries of every message format. Most change a header field, such as the size or offset. */
 export const headerCorruptions: readonly RecordCorruption[] = [
   ofEntry('the size of an entry', (entry, { chance }) =>
     changed(entry, (copy) => putWrongInt32(copy, SIZE_AT, chance)),

@@ -35,7 +35,7 @@ export function putWrongInt64(bytes: Buffer, at: number, chance: Chance): void {
   bytes.writeBigInt64BE(wrongInt64(bytes.readBigInt64BE(at), chance), at);
 }
 
-/** Flips a random bit of the byte at that position. */
+/** Flips a random bit of the byte at position `at`. */
 export function flipBit(bytes: Buffer, at: number, chance: Chance): void {
   bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << chance.below(8)), at);
 }
