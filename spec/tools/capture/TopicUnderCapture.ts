@@ -107,8 +107,8 @@ export class TopicUnderCapture {
   }
 
   /**
-   * Waits until the log end offset is `offset`. The broker writes a transaction marker only after it has responded to
-   * the commit.
+   * Waits until the log end offset is `offset`. Call this after a commit or abort, because the broker responds before
+   * it has written the transaction marker.
    */
   async endsAt(offset: number): Promise<void> {
     await using producer = new Producer({ brokers: this.#cluster.brokers });

@@ -24,8 +24,8 @@ const COMPACTED = {
 };
 
 /**
- * Captures a compacted topic, with gaps at the start, in the middle and at the end of batches, and a tombstone. The
- * last batch is not compacted.
+ * Captures a compacted topic that contains a tombstone. Compaction has left offset gaps at the start, in the middle and
+ * at the end of batches. The last batch is not compacted.
  */
 export async function compacted(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'compacted', codec, COMPACTED);
@@ -39,8 +39,8 @@ export async function compacted(cluster: RealCluster, codec: Codec): Promise<Top
 }
 
 /**
- * Captures a batch that compaction has reduced to its header. The broker keeps the last batch of each idempotent
- * producer, because it contains the sequence numbers.
+ * Captures a batch whose messages were all removed by compaction, so that only its header is left. The broker keeps the
+ * header of each idempotent producer's last batch, because it needs the sequence numbers in that header.
  */
 export async function emptied(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'emptied', codec, COMPACTED);

@@ -2,7 +2,7 @@ import type { Codec } from '../../support/jvm/JvmProducer';
 import type { FetchVersion } from './captured';
 
 export interface Release {
-  /** The Fetch versions to capture. Both the release and this package support them. */
+  /** The Fetch versions to capture. Each is supported by both the Kafka release and this package. */
   readonly fetchVersions: readonly FetchVersion[];
   /** The codecs that the release's own producer supports. */
   readonly codecs: readonly Codec[];

@@ -18,8 +18,8 @@ export function messageFor(
 }
 
 /**
- * Returns two batches of sample messages, with null, empty and compressible keys and values, and with one timestamp
- * that is out of order. They have no headers.
+ * Returns two batches of sample messages without headers. The samples include null and empty keys and values, values
+ * that compress well, and one timestamp that is out of order.
  */
 export function samples(format: 0 | 1 | 2): readonly [JvmOutgoing[], JvmOutgoing[]] {
   const first: JvmOutgoing[] = [
@@ -44,8 +44,8 @@ export function samples(format: 0 | 1 | 2): readonly [JvmOutgoing[], JvmOutgoing
 }
 
 /**
- * Captures two batches of one codec, fetched from the start and from the middle of the first batch. For "none" and
- * gzip, it also captures truncated responses.
+ * Produces two batches with `codec`, and captures fetches from the start of the log and from the middle of the first
+ * batch. For "none" and gzip, it also captures truncated responses.
  */
 export async function plainCodec(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const { format, fetchVersions } = releaseOf(cluster.kafka);
@@ -63,8 +63,8 @@ export async function plainCodec(cluster: RealCluster, codec: Codec): Promise<To
 }
 
 /**
- * Captures messages with headers, including duplicate names, null values and empty values. Headers need their own
- * topic, because Kafka 0.11 responds with error -1 to fetches of older formats if a message has any.
+ * Captures messages with headers, including duplicate names, null values and empty values. These messages need their
+ * own topic, because Kafka 0.11 fails an old-format fetch with error -1 if a message has headers.
  */
 export async function headers(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'headers', codec);

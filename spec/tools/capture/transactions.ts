@@ -11,8 +11,9 @@ import { TopicUnderCapture } from './TopicUnderCapture';
 const ONE_SEGMENT = { 'segment.ms': '9000000000000' };
 
 /**
- * Captures committed and aborted transactions of two producers, first in sequence and then overlapping, and one that is
- * still open at the time of the fetch. Each transaction marker takes up an offset, too.
+ * Captures committed and aborted transactions of two producers, first in sequence and then overlapping. The last
+ * transaction is still open at the time of the fetch. The offsets noted below have gaps, because each transaction
+ * marker also takes up an offset.
  */
 export async function transactions(cluster: RealCluster, codec: Codec): Promise<TopicUnderCapture> {
   const topic = await TopicUnderCapture.create(cluster, 'transactions', codec, ONE_SEGMENT);

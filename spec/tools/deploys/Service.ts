@@ -47,8 +47,8 @@ export class Service {
   }
 
   /**
-   * Shuts down the oldest member and then kills its process. If the member has committed a message that its handler has
-   * not finished, the measurement then counts that message as lost.
+   * Shuts down the oldest member and then kills its process, which ends any handler that is still running. A message
+   * that the member committed before its handler had finished therefore counts as lost.
    */
   async stopOldest(): Promise<void> {
     const oldest = this.#members.shift();

@@ -9,7 +9,10 @@ export type Loop =
 
 export type Keys = 'even' | 'Zipf' | 'hot' | 'clustered' | 'interleaved';
 
-/** How long the handler takes. A time without "per batch" is per message. */
+/**
+ * How long the handler takes for each message, or for each batch if the text ends in "per batch". 'heavy tail' means a
+ * random time per message that is usually short, but can reach a minute.
+ */
 export type Handler = `${number} ms` | 'heavy tail' | `${number} ms per batch`;
 
 export interface Workload {
@@ -38,15 +41,16 @@ export const RUN = {
    */
   calmMs: 60_000,
   /**
-   * Replaces `calmMs` for handlers that take 500 ms. Over a shorter time, the messages that a consumer loop reads ahead
-   * when it starts would inflate the measured throughput.
+   * Replaces `calmMs` for handlers that take 500 ms. A consumer loop reads some messages ahead when it starts, and in a
+   * shorter period those messages would inflate the measured throughput.
    */
   longCalmMs: 600_000,
   /** The pause between the end of one rebalance and the next step of a deploy. */
   stepMs: 3_000,
   /**
-   * The interval at which new messages are produced during the run. It is not a multiple of any handler's duration, so
-   * that the messages do not always arrive at the same point in the stream's rotation through its partitions.
+   * The interval at which new messages are produced during the run. A stream serves its partitions in turn, and new
+   * messages should arrive at varying points of that cycle, so the interval is not a multiple of any handler's
+   * duration.
    */
   liveIntervalMs: 470,
 } as const;
@@ -60,8 +64,8 @@ export interface Figures {
   /** The throughput over the whole run: before, during and after the deploy or join. */
   readonly perSecond: number;
   /**
-   * The longest time that a message produced during the run has waited for the handler, not counting rebalances. Null
-   * if the workload has only a backlog.
+   * The longest wait for the handler among the messages that were produced during the run. Time spent in rebalances
+   * does not count. Null if the workload has only a backlog.
    */
   readonly liveWaitMs: number | null;
 }

@@ -17,10 +17,7 @@ export interface LargeGroup {
   readonly partitions: number;
 }
 
-/**
- * How many requests ZooKeeper receives from the whole group, including heartbeats, when a member joins and when one
- * leaves.
- */
+/** How many requests, including heartbeats, the whole group sends to ZooKeeper while a member joins or leaves. */
 export interface RequestCounts {
   readonly join: number;
   readonly leave: number;
@@ -40,7 +37,7 @@ export async function countRequests(
   );
   const start = (number: number): Promise<void> =>
     service.startMember({
-      // A new member sorts first, so that nearly all partitions move.
+      // Each new member's id sorts before all earlier ids, so that nearly all partitions move when the member joins.
       'consumer.id': `member-${999 - number}`,
       'rebalance.protocol': protocol,
       // Keeps the members' periodic metadata checks out of the request counts.

@@ -16,8 +16,8 @@ const DRAW_KEY = {
 };
 
 /**
- * Draws the key of a message. `belongs` limits random keys to those of one partition, so a key that is frequent in the
- * topic dominates its partition.
+ * Chooses the key of a message. A random key is drawn again until `belongs` confirms that it maps to the partition
+ * being filled. A key that is frequent in the topic therefore dominates that one partition.
  */
 export function drawKey(keys: Keys, offset: number, belongs: (key: number) => boolean, draw: Draw): number {
   if (keys === 'clustered') return Math.floor(offset / CLUSTER_SIZE);

@@ -1,6 +1,6 @@
 /**
- * Workloads in which messages keep arriving and handler times vary. They are measured because scheduling that is tuned
- * for a steady backlog can easily slow such workloads down.
+ * Workloads in which messages keep arriving and handler times vary. They are measured because tuning the connector's
+ * scheduling of handler calls for a steady backlog can easily slow these workloads down.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -55,7 +55,8 @@ function besideOneKey(workMs: number, countAt: (tick: number) => number): Uneven
 }
 
 /**
- * A case with CPU-bound work: most messages block the process for 1 ms, and the given share of them for `expensiveMs`.
+ * A case with CPU-bound work. A fraction (`share`) of the messages block the process for `expensiveMs` each, and the
+ * others block it for 1 ms.
  */
 function computing(share: number, expensiveMs: number): UnevenCase {
   let longBlocks = 0;
@@ -78,7 +79,7 @@ function computing(share: number, expensiveMs: number): UnevenCase {
   };
 }
 
-/** A case with 500 live messages a second, whose handler simulates one database insert per batch. */
+/** A case in which 500 new messages arrive per second, and the handler simulates one database insert per batch. */
 function liveInserts(loop: 'batches' | 'forEachBatch', partitions: number, insertMs: number): UnevenCase {
   return {
     brokers: 3,
@@ -117,8 +118,8 @@ function backlog(concurrency: number, messageAt: (offset: number, draw: Draw) =>
 }
 
 /**
- * A case that counts the messages processed twice when a member joins while the lag is about 900. A quarter of the
- * messages have the same key, so the handler falls behind on that key.
+ * A case in which a second member joins while the lag is about 900 messages. It counts how many messages are then
+ * processed twice. A quarter of the messages have the same key, so the handler falls behind on that key.
  */
 function joinAtShortLag(options: ForEachOptions): UnevenCase {
   return {

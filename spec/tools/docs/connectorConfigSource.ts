@@ -47,7 +47,8 @@ function connectorSettings(): string {
       '      }',
     ].join('\n');
   // The order of the union's variants matters: if the user's settings match no variant, TypeScript's error suggests the
-  // last one. The last must not be `group.membership=none`, because every process would then read all partitions.
+  // last one. That must not be `group.membership=none`, because a user who followed the suggestion would have every
+  // process read all partitions.
   return `/**
  * The settings that a connector takes: those of {@link ConnectorConfig}, and the values of the Java consumer.
  * \`zookeeper.connect\` is required, except with \`group.membership=coordinator\`, which requires \`bootstrap.servers\`.
@@ -92,8 +93,8 @@ function declaration(name: string, mark: '' | '?', type: string, spaces = 2): st
 function widerTypes(setting: Setting): string[] {
   if (setting.type === 'choice') return Object.keys(setting.synonyms ?? {}).map((word) => `'${word}'`);
   if (setting.type === 'string' && setting.takesArray) return ['readonly string[]'];
-  // A list setting also takes Java class names and several values. The types stay narrow enough to reject a misspelt
-  // name.
+  // A list setting also accepts a Java class name, a comma-separated string or an array. The string types below require
+  // a dot or a comma, so that TypeScript still rejects a single misspelt value.
   if (setting.type !== 'list') return [];
   const more = (setting.inCoordinatorGroups?.choices ?? []).filter((word) => !setting.choices.includes(word));
   return [

@@ -3,8 +3,8 @@ import { allowedText, defaultText } from '../../../lib/config/settingText';
 import type { Setting } from '../../../lib/config/settingTypes';
 
 /**
- * Returns the facts that follow a setting's description in configuration.md and in its doc comment, such as its
- * default.
+ * Returns short statements about a setting, such as its default and its allowed values. They are listed after the
+ * setting's description, both in configuration.md and in the generated doc comment.
  */
 export function settingFacts(setting: Setting): string[] {
   const { javaName, librdkafkaName } = setting;

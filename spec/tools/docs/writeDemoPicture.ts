@@ -5,7 +5,10 @@ import path from 'node:path';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const FONT_PX = 13;
-/** The width of a character. It is enough for common monospace fonts, whose width is about 0.6 times the font size. */
+/**
+ * The width reserved for each character. Characters in common monospace fonts are about 0.6 times as wide as the font
+ * size, so they fit.
+ */
 const CHARACTER_PX = 8;
 const LINE_PX = 16;
 const MARGIN_PX = 16;

@@ -8,7 +8,8 @@ import { connectorConfigSource } from './connectorConfigSource';
 const ROOT = path.join(__dirname, '../../..');
 
 /**
- * `npm run docs`: generates the files that derive from the table of settings and from the compatibility test results.
+ * `npm run docs`: generates configuration.md and ConnectorConfig.ts from the setting definitions in lib/config, and
+ * compatibility.md from the results of the compatibility tests.
  */
 writeFileSync(path.join(ROOT, 'docs/reference/configuration.md'), configurationMarkdown());
 writeFileSync(path.join(ROOT, 'lib/config/ConnectorConfig.ts'), connectorConfigSource());

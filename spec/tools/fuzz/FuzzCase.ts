@@ -35,7 +35,8 @@ export interface FuzzCase {
   /** The random source for the choices during the check, such as the offset to read from. */
   readonly chance: Chance;
   /**
-   * The random source for `LayoutCheck`. In each case, that check damages a second response, which can be of any API.
+   * The random source for `LayoutCheck`, a separate check that runs in every case. It damages and decodes one more
+   * response, which may belong to any Kafka API.
    */
   readonly layoutChance: Chance;
 }

@@ -1,10 +1,10 @@
 export class FuzzReport {
   cases = 0;
-  /** Cases whose checksums were updated after the corruptions. */
+  /** The number of cases in which the fuzzer recomputed the checksums after damaging the response. */
   withFixedChecksum = 0;
-  /** Cases whose response has a valid layout for its version. */
+  /** The number of cases whose damaged response still has a valid layout for its Fetch version. */
   rightLayout = 0;
-  /** Cases with a valid layout in which reading the messages found no wrong checksum. */
+  /** The number of cases whose response has a valid layout and whose messages were read without a checksum error. */
   pastChecksum = 0;
   /** The number of message sets that were read. */
   sets = 0;

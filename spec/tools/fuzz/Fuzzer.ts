@@ -18,7 +18,10 @@ import { LayoutCheck } from './LayoutCheck';
 import { MAX_CASE_MS } from './limits';
 import { mustBeOriginal } from './originals';
 
-/** How many cases share one timeout. Setting up a timeout costs as much as running several cases. */
+/**
+ * How many cases run under a single timeout. Cases share a timeout because setting one up takes as long as running
+ * several cases.
+ */
 const CASES_PER_TIMER = 200;
 /**
  * The default timeout for detecting a hang. It is in wall-clock time, so it must allow for a machine that pauses for a
@@ -32,8 +35,8 @@ export interface FailedCase {
 }
 
 /**
- * Generates fuzz cases from a seed and runs them. Odd-numbered cases run without the libraries for codecs and
- * checksums, to test the built-in implementations too.
+ * Generates fuzz cases from a seed and runs them. Odd-numbered cases run without the optional compression and checksum
+ * libraries, so that this package's own implementations are tested too.
  */
 export class Fuzzer {
   readonly report = new FuzzReport();

@@ -11,7 +11,7 @@ import { must } from './FuzzFailure';
 import { maxResponseBytes } from './limits';
 import { decoderOf, numberOf, skipTags, type Fields, type Value } from './readBySchema';
 
-/** Two versions of the tagged fields that end a response header: one with no field, and one with a single field. */
+/** Two encodings of the tagged fields at the end of a response header: an empty list, and a list with one field. */
 const HEADERS = [Buffer.from([0]), Buffer.from([1, 9, 2, 0xff, 0xff])];
 
 /** One version of one kind of response, with the client's request and the reference decoder for it. */
@@ -21,8 +21,8 @@ interface Target extends KafkaMessage {
 }
 
 /**
- * Damages responses that Kafka has encoded, for all requests and versions that the client uses. Checks that the client
- * decodes them like a reference decoder that follows Kafka's schemas.
+ * Damages sample responses that were encoded by Kafka itself, for every API and version that the client uses. Checks
+ * that the client decodes each damaged response in the same way as a reference decoder built from Kafka's schemas.
  */
 export class LayoutCheck {
   readonly #meter: AllocationMeter;
@@ -95,8 +95,8 @@ function byReference({ hasTaggedHeader, decode }: Target, bytes: Buffer): Fields
 }
 
 /**
- * Whether `ours` contains all values of `theirs`. It may also have fields that belong to other versions of the
- * response.
+ * Whether the client's result (`ours`) contains every value in the reference decoder's result (`theirs`). The client's
+ * result may have extra fields, which belong to other versions of the response.
  */
 function hasAll(ours: unknown, theirs: Value): boolean {
   if (typeof theirs === 'bigint') return ours === numberOf(theirs);

@@ -50,8 +50,8 @@ function listText(
 }
 
 /**
- * Decodes a response, but not its messages, with the client and the reference decoder, and compares the results.
- * Returns null if the layout is invalid, which the client must report as a BROKER_ERROR.
+ * Decodes a response with both the client and the reference decoder, and compares the results. The messages inside are
+ * not decoded. Returns null if the layout is invalid, after checking that the client reported a BROKER_ERROR.
  */
 export function checkResponse(
   one: FuzzCase,

@@ -139,7 +139,7 @@ export function checkSet(
   } else if (codes === 'MESSAGE_TOO_LARGE MESSAGE_CORRUPT') {
     mustHaveSameFailure(read(WITHOUT_LIMIT), theirs.failure, fetched, fromOffset);
   } else mustHaveSameFailure(ours, theirs.failure, fetched, fromOffset);
-  // The allocation limit leaves room for one more decompression than the reference decoder needed.
+  // The client may decompress one more message set than the reference decoder did, so allow memory for that set.
   const max = maxSetBytes(records, theirs.setsOpened + 1);
   must(bytes <= max, () => `allocates ${bytes} bytes, above the maximum of ${max}`);
   return theirs;

@@ -8,7 +8,7 @@ import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';
 
 /** The content of a response before it is damaged. */
 interface Content {
-  /** The text of each message. `placed` has the same texts, each prefixed with the message's offset. */
+  /** Each message, serialized as a string. `placed` holds the same strings, each prefixed with the message's offset. */
   readonly messages: ReadonlySet<string>;
   readonly placed: ReadonlySet<string>;
   readonly entries: ReadonlySet<string>;
@@ -53,9 +53,9 @@ function contentOf(sample: Sample): Content {
 }
 
 /**
- * Throws if a decoded message is not in the undamaged samples, because its checksum should have rejected it. Do not
- * call this if the fuzzer has recomputed the checksums. Offsets are not covered by checksums, so they are compared only
- * if no entry (message or batch) was changed.
+ * Throws if a decoded message does not occur in the undamaged samples. Such a message was changed, so the checksum
+ * check should have rejected it. Do not call this if the fuzzer has recomputed the checksums. Offsets are not covered
+ * by checksums, so they are compared only if no entry (message or batch) was changed.
  */
 export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
   const contents = one.samples.map(contentOf);

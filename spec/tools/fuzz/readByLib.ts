@@ -37,8 +37,8 @@ export function readResponseByLib(version: SpecFetchVersion, body: Buffer): Fetc
 export interface HowToRead {
   readonly fromOffset: number;
   /**
-   * The number of messages after which to call `unpin`, which copies the unread bytes out of the response. If it is
-   * negative, `unpin` is never called.
+   * How many messages to read before calling `MessageCursor.unpin`, which copies the unread bytes out of the response's
+   * buffer. A negative value means that `unpin` is never called.
    */
   readonly unpinAt: number;
   /**

@@ -69,7 +69,8 @@ export function decoderOf(schema: string): (reader: SlowReader) => Fields {
         return (reader) => reader.take(16).toString('base64url');
       case 'NULLABLE_STRING':
         return (reader) => reader.sized(lengthIn(reader, 2))?.toString() ?? null;
-      // The client accepts null for a client id and for bytes, although the schemas do not.
+      // Kafka's schemas do not allow null for a client id or for bytes. The client accepts it, so this decoder does
+      // too.
       case 'STRING':
         if (name === 'clientId') return (reader) => reader.sized(lengthIn(reader, 2))?.toString() ?? '';
         return (reader) => reader.take(lengthIn(reader, 2)).toString();

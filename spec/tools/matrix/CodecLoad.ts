@@ -30,7 +30,9 @@ export class CodecLoad implements Load {
   readonly codec: Codec;
   readonly topic: string;
   readonly partitions: readonly number[];
-  /** The messages in the order of sending. They have no offsets, because the old producer does not report any. */
+  /**
+   * The messages in the order of sending. They have no offsets, because Kafka's old Scala producer does not report any.
+   */
   readonly produced: Produced[] = [];
   /** The errors that stopped the producer before `stop` was called. */
   readonly errors: string[] = [];
@@ -48,7 +50,7 @@ export class CodecLoad implements Load {
     this.#producer = producer;
   }
 
-  /** Creates the topic on all brokers of the group's cluster. The producer connects to `brokers`. */
+  /** Creates the topic with one replica per broker, and starts a producer that connects to `brokers`. */
   static async create(
     group: TestGroup<RealCluster>,
     brokers: readonly ServerAddress[],

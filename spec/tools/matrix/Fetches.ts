@@ -2,7 +2,10 @@ import type { ResponseFields } from '../../support/proxy/kafkaFrames';
 import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { fetchedSets, type FetchedSet } from './fetchedSets';
 
-/** Records the Fetch version, message format and codec of each message set that the Node members fetch. */
+/**
+ * Records the Fetch version, message format and codec of each message set that a member using this package fetches.
+ * Fetches by JVM members are ignored.
+ */
 export class Fetches {
   /** An error message for each response that could not be decoded. */
   readonly errors: string[] = [];

@@ -121,7 +121,8 @@ Such a group has these limits:
 `;
 
 /**
- * Returns the text of docs/reference/compatibility.md. `releases` lists the Kafka releases whose jars are available.
+ * Returns the text of docs/reference/compatibility.md. `releases` lists the Kafka releases that the specs can run with
+ * ZooKeeper.
  */
 export function compatibilityMarkdown(results: MatrixResults, releases: readonly string[]): string {
   const { rows, lacks } = verdictsOf(results, releases);

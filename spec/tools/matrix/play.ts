@@ -11,7 +11,10 @@ import type { Codec } from './releases';
 
 /** The only codec that the Scala connector of Kafka 0.8.2.2 does not support. */
 const UNKNOWN_TO_JVM: Codec = 'zstd';
-/** The members' settings. Commits are rare enough that a crash causes repeated messages. */
+/**
+ * The members' settings. Offsets are committed only once a second, so that killing a member causes some messages to be
+ * delivered again.
+ */
 const PROPERTIES = { 'rebalance.backoff.ms': 300, 'auto.commit.interval.ms': 1000 };
 
 export interface Cell {

@@ -45,8 +45,8 @@ export function formatOf(kafka: string): 0 | 1 | 2 {
 }
 
 /**
- * Returns the kinds of group that `runGroup` tests on a release: coordinator groups from Kafka 0.9 on, and ZooKeeper
- * groups from Kafka 4 on. On older brokers, which use ZooKeeper themselves, `runCell` tests ZooKeeper groups.
+ * Returns the kinds of group that `runGroup` tests on a release. It tests coordinator groups on Kafka 0.9 and later,
+ * and ZooKeeper groups on Kafka 4 and later. ZooKeeper groups on older releases are tested by `runCell` instead.
  */
 export function membershipsOn(release: string): readonly GroupKind[] {
   const { kafka, zookeeper } = versionsIn(release);

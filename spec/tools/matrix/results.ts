@@ -37,7 +37,7 @@ export interface MatrixCell {
 /** The results of one run, without the date, commit and Node version that `codeState` adds. */
 export type CellFindings = Omit<MatrixCell, 'date' | 'commit' | 'node'>;
 
-/** The results of the `joinLeaveKill` scenario on real brokers, in a group whose members all use this package. */
+/** The results of a test on real brokers in which members join, leave and are killed. All members use this package. */
 export interface GroupCell {
   readonly kafka: string;
   readonly membership: GroupKind;

@@ -18,7 +18,10 @@ export function writeResults(results: MatrixResults): void {
   writeFileSync(RESULTS, `${JSON.stringify(results, null, 2)}\n`);
 }
 
-/** Writes docs/reference/compatibility.md from the results and the releases with available jars. */
+/**
+ * Writes docs/reference/compatibility.md from results.json and from the list of Kafka releases that the specs can run
+ * with ZooKeeper.
+ */
 export function writePage(): void {
   writeFileSync(PAGE, compatibilityMarkdown(readResults(), zookeeperVersions()));
 }

@@ -23,7 +23,10 @@ const BROKER = {
   'auto.leader.rebalance.enable': 'false',
 };
 
-/** Runs a group against a real cluster of one release. All problems are listed in the findings' errors. */
+/**
+ * Tests a ZooKeeper group on a real cluster of one Kafka release. Failures are not thrown, but listed in the result's
+ * `errors`.
+ */
 export async function runCell(
   release: string,
   say: (text: string) => void = () => undefined,

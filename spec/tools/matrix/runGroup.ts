@@ -7,7 +7,10 @@ import { joinLeaveKill } from '../../support/group/scenarios';
 import { TestGroup } from '../../support/group/TestGroup';
 import { linesOf } from './findings';
 
-/** Runs a group of our members on real brokers, and resolves with everything that went wrong. */
+/**
+ * Tests a group on real brokers while its members, which all use this package, join, leave and are killed. Resolves
+ * with a list of everything that went wrong.
+ */
 export async function runGroup(kafka: string, membership: GroupKind): Promise<string[]> {
   try {
     await using cluster = await startCluster({ on: 'real', kraft: !usesZookeeper(kafka), kafka, brokers: 2 });

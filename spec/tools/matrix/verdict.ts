@@ -13,7 +13,10 @@ export interface Verdict {
   readonly reasons: readonly string[];
 }
 
-/** Returns a row for each available or tested release. `lacks` lists the required versions that no row covers. */
+/**
+ * Returns a table row for each Kafka release that is in `releases` or has a test result. `lacks` lists the required
+ * Kafka and ZooKeeper versions that have no test result.
+ */
 export function verdictsOf(
   { cells }: MatrixResults,
   releases: readonly string[],

@@ -13,8 +13,8 @@ const faults = spec('integration/coordinatorGroup/cooperativeFaults.ci');
 const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults.ci');
 
 /**
- * Faults in cooperative rebalances. schedules/command/defects.ts has more such faults, which randomized tests must
- * catch.
+ * Faults in cooperative rebalances. More such faults are listed in schedules/command/defects.ts, where they are used to
+ * check the randomized tests.
  */
 export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {

@@ -22,7 +22,8 @@ const inMember = editIn('group/Member');
 const inHandover = editIn('group/Handover');
 const inRuns = editIn('group/RebalanceRuns');
 
-// coordinatorMutations.ts reuses these two edits, because the specs of both kinds of group must catch them.
+// These two edits are also used in coordinatorMutations.ts. They break code that ZooKeeper groups and coordinator
+// groups share, so a spec for each kind of group must catch them.
 export const NO_STOP = inHandover(STOP, "await step('stop-fetchers', async () => undefined);");
 export const NO_COMMIT = inHandover(COMMIT, "await step('commit', async () => undefined);");
 

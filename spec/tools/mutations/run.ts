@@ -76,8 +76,8 @@ async function inCopies<T>(
 }
 
 /**
- * Runs the mutations' tests on the unchanged code. Returns the outcomes of those that fail or do not exist, by test
- * name.
+ * Runs the mutations' tests on the unchanged code. Returns a map from test name to outcome for each test that fails or
+ * does not exist.
  */
 async function namesThatDoNotPass(
   copies: readonly string[],

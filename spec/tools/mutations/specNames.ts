@@ -23,7 +23,7 @@ const unavailableCoordinator = (test: string): NamedSpec => ({
 });
 const unit = (file: string, test: string): NamedSpec => ({ file: `unit/${file}`, test });
 
-/** The tests that must catch the mutations, under the short names by which the mutations refer to them. */
+/** The tests that must catch the mutations. Each key is a short name that the lists of mutations use for the test. */
 export const SPECS = {
   strictOrder: order(
     'a rebalance commits, releases, claims and reads offsets in this order, for partitions that move and for those that stay',

@@ -9,8 +9,9 @@ function calleeOf(called: ts.Expression): string {
 }
 
 /**
- * The full names of the tests in a spec file: the titles of the describe blocks around a test, and its own.
- * Placeholders of `it.each` and `describe.each` (`%s`, `$name`) remain. Skipped tests are omitted.
+ * Returns the full name of each test in a spec file: the titles of the enclosing describe blocks, followed by the
+ * test's title. Placeholders of `it.each` and `describe.each` (`%s`, `$name`) are not expanded. Skipped tests are
+ * omitted.
  */
 export function testNamesIn(text: string): string[] {
   const names: string[] = [];

@@ -24,9 +24,9 @@ export const zookeeperOn = (host: Host): ServerAddress => ({ host: addressOf(hos
 const brokerOn = (host: Host, id: number): BrokerAddress => ({ id, host: addressOf(host), port: 9092 });
 
 /**
- * Three ZooKeeper servers and three brokers, each in a JVM on its own host. ZooKeeper has the timeouts of
- * zoo_sample.cfg, and the brokers have Kafka's defaults. Broker 1 is the controller, and broker 3 coordinates all
- * groups.
+ * Three ZooKeeper servers and three brokers, each in a JVM on its own host. The servers use the timeouts from
+ * ZooKeeper's sample configuration, and the brokers use Kafka's default timeouts. Broker 1 is the controller, and
+ * broker 3 coordinates all groups.
  */
 export class NetworkCluster implements Cluster, AsyncDisposable {
   readonly kafka = KAFKA;

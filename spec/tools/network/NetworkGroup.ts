@@ -15,8 +15,8 @@ const SETTINGS = {
 export type Kind = keyof typeof SETTINGS;
 
 /**
- * The replicas of each partition. Broker 3, the group coordinator, is never a follower. If it fails, writes are
- * therefore delayed only for the partitions that it leads.
+ * The broker ids of each partition's replicas, leader first. Broker 3, the group coordinator, is never a follower, so
+ * its failure delays writes only to the partitions that it leads.
  */
 const ASSIGNMENT = [1, 2, 3, 1, 2, 3].map((leader) => [leader, leader === 1 ? 2 : 1]);
 /**

@@ -10,7 +10,10 @@ export type Reader = Pick<NodeMember, 'consumerId' | 'messages' | 'events'>;
 export interface Counts {
   readonly lost: number;
   readonly repeated: number;
-  /** The number of repeated messages, not counting those that were uncommitted when a session was lost. */
+  /**
+   * The number of repeated messages that no lost session explains. A repeat is expected if a member had received the
+   * message but had not committed it when that member lost its session.
+   */
   readonly unexplained: number;
   /** The number of messages that were delivered while another member was also reading their partition. */
   readonly twoReaders: number;

@@ -21,11 +21,17 @@ export interface Scene extends Place {
 export interface Fault {
   /** The kinds of group to test. One group of each kind runs during the fault. */
   readonly kinds: readonly Kind[];
-  /** The role of `Scene.server`. Default: 'follower'. */
+  /**
+   * Set this to 'leader' to connect each group's first member to the ZooKeeper leader. By default, that member connects
+   * to a follower.
+   */
   readonly server?: 'leader';
   /** Starts the fault, and rejects if it does not have the expected effect. The caller heals the network afterwards. */
   readonly play: (scene: Scene) => Promise<void>;
-  /** Returns the highest counts that are allowed for this fault. They override `LIMITS` in play.ts. */
+  /**
+   * Returns this fault's limits on the numbers of lost or repeated messages and the other `Counts`. They override the
+   * defaults in `LIMITS` in play.ts.
+   */
   readonly limits?: (counts: Counts) => Partial<Counts>;
 }
 
@@ -169,8 +175,8 @@ async function untilTakenOver(scene: Scene): Promise<void> {
 }
 
 /**
- * Reads a group's coordinator and offsets through broker 1, the controller, because an isolated broker still claims to
- * be the coordinator.
+ * Returns a client that looks up a group's coordinator and offsets. It asks only broker 1, the controller, because the
+ * old coordinator still claims that role while it is isolated.
  */
 const offsetsOf = ({ cluster, name }: NetworkGroup): GroupOffsets =>
   new GroupOffsets(cluster.brokers.slice(0, 1), name);

@@ -13,7 +13,8 @@ import { NetworkGroup, type Place } from './NetworkGroup';
  */
 const BEFORE_MS = 10_000;
 /**
- * How long a fault continues after the groups have recovered, and also how long the groups run after the fault ends.
+ * The length of two waits: from the groups' recovery until the network is restored, and from then until the groups are
+ * shut down.
  */
 const AFTER_MS = 15_000;
 const LIMITS: Partial<Counts> = { lost: 0, unexplained: 0, twoReaders: 0, wrong: 0 };

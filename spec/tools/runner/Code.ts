@@ -35,9 +35,9 @@ export class Code {
   }
 
   /**
-   * Returns one hash that covers the shared code (such as lib/), the spec files and folders in `sources`, and
-   * everything that they import. If a spec imports a file from another folder, the hash covers all helpers in that
-   * folder, because the imported file may start them as programs without importing them.
+   * Returns one hash over the shared code (such as lib/), the spec files and folders in `sources`, and everything that
+   * they import. If a spec imports a file from a tool or spec folder, the hash covers all helpers in that folder,
+   * because the imported file may start those helpers as child processes without importing them.
    */
   hashOf(sources: readonly string[]): string {
     const names = [...this.#files.keys()];

@@ -4,8 +4,8 @@ const path = require('node:path');
 const { default: Sequencer } = require('@jest/test-sequencer');
 
 /**
- * A jest sequencer that runs only the spec files that main.ts has listed in the file `SPEC_PLAN`, in the listed order.
- * This file is JavaScript, because jest does not compile sequencers.
+ * A jest sequencer that runs only the spec files that main.ts has listed, in the listed order. The environment variable
+ * `SPEC_PLAN` holds the path of that list. This file is JavaScript, because jest does not compile sequencers.
  */
 module.exports = class PlannedOrder extends Sequencer {
   shard(tests, options) {

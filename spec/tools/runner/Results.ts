@@ -2,8 +2,8 @@ import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 /**
- * One unit of a test run: a spec file, or a command such as the fuzzer. If any part fails, the whole step must run
- * again.
+ * One unit of a test run: a spec file, or a command such as the fuzzer. If any test in a step fails, the whole step
+ * must run again.
  */
 export interface Step {
   readonly name: string;

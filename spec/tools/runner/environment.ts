@@ -15,14 +15,16 @@ const HANG_MARGIN_MS = 2 * CLOSE_LIMIT_MS;
 
 /**
  * The jest environment of all specs. It fails a spec file that leaves a socket, server, timer or child process open,
- * because such a leak would keep an application alive. It also fails a file in which a partition makes an illegal state
- * transition, kills a file that hangs, and sets the variables in the project's `testEnvironmentOptions.env`.
+ * because such a leak would keep an application alive. It also fails a spec file if the connector warns of an illegal
+ * change in a partition's state. Finally, it kills the process if a spec file hangs, and sets the environment variables
+ * listed in `testEnvironmentOptions.env`.
  */
 export default class SpecEnvironment extends TestEnvironment {
   readonly #openBefore: readonly string[];
   readonly #file: string;
   /**
-   * The longest test timeout seen in the spec file. The watchdog uses the longest, because tests can run concurrently.
+   * The longest test timeout seen so far in the spec file. The watchdog waits at least this long for progress, because
+   * a test with this timeout may still be running alongside the current one.
    */
   #limitMs = 0;
   #hasFailed = false;
@@ -37,8 +39,9 @@ export default class SpecEnvironment extends TestEnvironment {
     // original.
     Object.assign(process.env, config.projectConfig.testEnvironmentOptions['env']);
     super(config, context);
-    // Define `_SuppressedError`. The code that swc 1.16 generates uses this class, without defining it, when a test
-    // fails and the disposal of an `await using` then fails too. The resulting ReferenceError would hide both errors.
+    // Work around a bug in swc 1.16, whose output uses the class `_SuppressedError` without defining it. The class is
+    // needed when a test fails and the disposal of an `await using` then fails too. Without this definition, a
+    // ReferenceError would hide both errors.
     this.global['_SuppressedError'] = class extends this.global.AggregateError {
       constructor(ofDisposal: unknown, ofTest: unknown) {
         super([ofTest, ofDisposal], 'The test has failed, and so has its clean-up');

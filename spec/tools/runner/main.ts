@@ -29,8 +29,8 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
   // Runs with JVMs or coverage need more CPU time, so they get fewer workers.
   const perCore = runs.some(usesJava) || jest.coverage ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
-  // Watch mode ignores the planned list of spec files, which would miss new files and patterns typed while watching.
-  // The exception is a run with --tier or real servers, which needs the list.
+  // In watch mode, let jest select the spec files, because a fixed list would miss new files and patterns typed while
+  // watching. With --tier or real servers, the fixed list is needed even in watch mode.
   const isPlanned = !isWatching(options) || tier !== undefined || kinds.includes('real');
   return runProgram(
     process.execPath,
@@ -42,8 +42,8 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
         path.join(isPlanned ? __dirname : ROOT, 'jest.config.js'),
       ],
       ...(jest.runInBand || jest.maxWorkers !== undefined ? [] : [`--maxWorkers=${workers}`]),
-      // This runner lets the pattern "spec/a" select spec/unit/a too, but jest does not. Also pass "a", so that jest
-      // finds every file that the runner has selected.
+      // This runner drops a leading "spec/" from a pattern, so "spec/fetch" also selects spec/unit/fetch. Jest does not
+      // do that, so pass it the shortened patterns too.
       ...patterns.map(belowSpec).filter((pattern) => !patterns.includes(pattern)),
       ...jestArgs,
       // --reporters replaces the configured reporters, so the runner's own must be added again.

@@ -51,7 +51,8 @@ export interface Options extends Readonly<Record<'full' | 'slices' | 'help', boo
 
 export async function readOptions(args: string[]): Promise<Options> {
   const own = parseArgs({ args, options: OWN, strict: false, tokens: true }).tokens.flatMap((token) => {
-    // parseArgs also yields a token for the "h" in "-t=hello", so check that the argument starts with the option.
+    // parseArgs reads "-t=hello" as a group of short options, which includes the runner's -h. So count an option only
+    // if the argument starts with it.
     if (token.kind !== 'option' || !(token.name in OWN) || !args[token.index]?.startsWith(token.rawName))
       return [];
     return token.inlineValue === false ? [token.index, token.index + 1] : [token.index];

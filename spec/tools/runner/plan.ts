@@ -45,7 +45,10 @@ export function specFiles(): string[] {
     .sort((a, b) => startRank(a) - startRank(b) || a.localeCompare(b));
 }
 
-/** The runs of all tiers: one for each spec file, and a second one on real servers for each of `REPEATED_SPECS`. */
+/**
+ * Returns the runs of all tiers. Each spec file runs once, and the files in `REPEATED_SPECS` run a second time on real
+ * servers.
+ */
 export function allRuns(): Run[] {
   const files = specFiles();
   const repeated = files.filter((file) => file.startsWith('integration/') && REPEATED_SPECS.includes(file));
@@ -69,9 +72,9 @@ export function allRuns(): Run[] {
 }
 
 /**
- * Whether a test tier includes a run of a spec file. Each run belongs to one tier, with one exception: a spec that
- * imports `isFull` normally tests only some Kafka releases or clients, so the release tier runs it again with all of
- * them.
+ * Whether a test tier, such as `ci`, includes a run of a spec file. Each run belongs to one tier, except that the
+ * release tier also repeats every spec that imports `isFull`. Such a spec tests all Kafka releases or clients in the
+ * release tier, and by default only a few in other tiers.
  */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
@@ -81,7 +84,8 @@ export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
 }
 
 /**
- * Keeps the runs on the given kinds of cluster. A spec file that has only one run is always kept, whatever `kinds` is.
+ * Selects the runs that use one of the given kinds of cluster (embedded or real). If a spec file has only one run, that
+ * run is always selected.
  */
 export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]): Run[] {
   const hasChoice = (file: string): boolean => runs.filter((run) => run.file === file).length > 1;

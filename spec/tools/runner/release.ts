@@ -74,16 +74,16 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /**
- * Whether a spec or command runs before all others. The selected ones are the most likely to find a bug in lib/. Such a
- * bug should be found early, because any change to lib/ means that everything must run again.
+ * Whether a spec or command runs at the start of `npm run test:all`. The steps that are most likely to find a bug in
+ * lib/ go first, because fixing such a bug means that every step must run again.
  */
 export const runsFirst = ({ name }: Step): boolean => /^embedded-seeds|schedules\.plantedDefects/.test(name);
 
 const SHARDS = 12;
 
 /**
- * The parallel jobs of the weekly workflow, each with its argument for `npm run test:all`. The benchmarks are left out,
- * because they need a quiet machine.
+ * The parallel jobs of .github/workflows/weekly.yml. Each job passes its `argument` to `npm run test:all`. The
+ * benchmarks are left out, because they need a quiet machine.
  */
 export const SLICES: readonly Readonly<Record<'name' | 'argument', string>>[] = [
   ...Array.from({ length: SHARDS }, (_, index) => ({

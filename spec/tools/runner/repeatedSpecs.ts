@@ -1,6 +1,6 @@
 /**
- * The specs that the runner repeats on real servers, as paths below spec/. An integration spec must be listed here to
- * call `startCluster` with `on: 'both'`, directly or through a helper such as `useCluster`.
+ * The specs that the runner repeats on real servers, as paths below spec/. List every integration spec that calls
+ * `startCluster` with `on: 'both'`, directly or through a helper such as `useCluster`. Otherwise that call throws.
  */
 export const REPEATED_SPECS: readonly string[] = [
   'integration/admin/inspect.ci.spec.ts',

@@ -7,8 +7,8 @@ import { tierOf } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
 /**
- * Matches a pattern that is an absolute path or a regular expression. Dots alone do not make a regular expression, so
- * ".ci." is matched literally.
+ * Detects whether a command-line pattern is an absolute path or a regular expression. A dot does not count as regular
+ * expression syntax, so a pattern such as ".ci." is treated as plain text.
  */
 const JEST_PATTERN = /^\/|[\\^$|*+?([]/;
 

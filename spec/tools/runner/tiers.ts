@@ -1,4 +1,7 @@
-/** The tiers of tests: `npm test`, which needs only Node, `npm run test:ci` and `npm run test:all`. */
+/**
+ * The three sets of tests. 'test' is run by `npm test` and needs only Node. 'ci' is run by `npm run test:ci`, and
+ * 'release' by `npm run test:all`.
+ */
 export type Tier = 'test' | 'ci' | 'release';
 
 /** The tier of the specs in each folder of spec/. The first match counts. */

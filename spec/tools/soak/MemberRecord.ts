@@ -7,7 +7,8 @@ import { trendsOf } from './verdict';
 const MIN_RECONNECTS = 100;
 const LIMIT_BYTES = FETCH_SETTINGS['queued.max.bytes'].default;
 /**
- * How much a member's resident size may grow. It is twice `queued.max.bytes`, to leave room for uncollected garbage.
+ * How much the resident memory (RSS) of a member's process may grow. The limit is twice `queued.max.bytes`, to leave
+ * room for uncollected garbage.
  */
 const MAX_GROWTH_BYTES = 2 * LIMIT_BYTES;
 
@@ -24,8 +25,8 @@ export class MemberRecord {
   }
 
   /**
-   * Takes a sample after the member's next message. Without that wait, a stalled member would pass, because its figures
-   * do not grow.
+   * Waits until the member receives another message, and then samples its memory and resource counts. Without that
+   * wait, a stalled member would pass the test, because its usage does not grow.
    */
   async sample(): Promise<void> {
     const member = this.#member;

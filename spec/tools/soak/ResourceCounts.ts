@@ -5,8 +5,8 @@ type Target = EventEmitter | EventTarget;
 type EventName = string | symbol;
 
 /**
- * Counts the sockets, timers and listeners that this process creates from now on. Node's own list of active resources
- * has no listeners, and leaves out whatever does not keep the process alive.
+ * Counts the sockets, timers and listeners that this process creates from now on. `process.getActiveResourcesInfo()` is
+ * not enough, because it omits listeners and any resource that does not keep the process alive.
  */
 export class ResourceCounts {
   openedSockets = 0;

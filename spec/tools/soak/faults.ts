@@ -7,8 +7,9 @@ import { COMPRESSED, LARGE } from './topics';
 
 const OUTAGE_MS = 500;
 /**
- * The members that read the compressed topic must decompress 1.2 GB after each new session. To save CPU time, their
- * sessions are expired only once in this many cycles. A cycle is three rounds, one for each kind of fault.
+ * Members that read the compressed topic have their sessions expired only once in this many cycles (a cycle causes each
+ * of the three kinds of fault once). This saves CPU time, because such a member must decompress 1.2 GB in each new
+ * session.
  */
 const COSTLY_EXPIRY_EVERY = 4;
 

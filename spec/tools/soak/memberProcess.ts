@@ -27,7 +27,10 @@ export interface MemberJob {
   readonly speed: number | 'stuck' | 'full';
 }
 
-/** The shortest pause of a throttled stream. A timer for each message would cost more than reading the message. */
+/**
+ * A throttled stream adds up its delays and sleeps only when they reach this total, because setting a timer for each
+ * message would cost more than reading the message.
+ */
 const MIN_PAUSE_MS = 50;
 const REWIND_MS = 1000;
 
@@ -119,8 +122,8 @@ async function respond(command: string): Promise<void> {
 
 connector.on('session:connected', (session) => (sessionId = session.sessionId));
 connector.on('session:lost', () => (lostSessions += 1));
-// Rewinds the partitions that have been read to the end. The handler cannot do this at the last message, because a
-// rebalance may move the partition to another member just then.
+// Seek back to offset 0 in each partition that has been read to its end. This is done on a timer, and not when the last
+// message is handled, because a rebalance may move the partition to another member at that moment.
 setInterval(() => {
   for (const at of connector.ownedPartitions())
     if (at.nextOffset > 0 && at.nextOffset === at.highWatermark) void rewind(at);

@@ -9,11 +9,15 @@ import { COMPRESSED, createCompressedTopic } from './topics';
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
 const { partitions: streams, setBytes } = COMPRESSED;
 /**
- * A topic with many partitions. With `IN_TURNS`, a single stream reads it until every partition has delivered messages.
+ * A topic with many partitions. In the `IN_TURNS` cases, a single stream reads this topic for long enough to get
+ * messages from every partition.
  */
 const WIDE = { name: 'wide', partitions: 100, setBytes: 16_000_000 } as const;
 const IN_TURNS = { topic: WIDE.name, streams: 1, speed: 1_000_000, bytes: 25_000_000 } as const;
-/** The reading speeds. A case ends when the member has read `bytes`. */
+/**
+ * Three reading speeds to measure: stuck on the first message, 1 MB/s per stream, and unthrottled. A measurement ends
+ * when every stream has received a message and the member has read `bytes` bytes.
+ */
 const STUCK = { speed: 'stuck', bytes: 0 } as const;
 const SLOW = { speed: 1_000_000, bytes: (streams * setBytes) / 8 } as const;
 const FULL = { speed: 'full', bytes: streams * setBytes } as const;
