@@ -16,7 +16,7 @@ interface ScalaMember {
   readonly chunks: readonly (readonly Delivered[])[];
 }
 
-/** Polls the offsets and owner nodes of a group, and orders them by their ZooKeeper transactions. */
+/** Polls a group's offset and owner znodes, and records each change with its zxid so that the changes can be ordered. */
 export class ClaimHistory implements AsyncDisposable {
   readonly #partitions = new Map<string, PartitionHistory>();
   readonly #stopping = new AbortController();
@@ -34,9 +34,9 @@ export class ClaimHistory implements AsyncDisposable {
   }
 
   /**
-   * Allows the duplicates that arise because a Scala member reads the offset before it claims the partition. The member
-   * may start at the offset from before the previous owner's last commit, and may also repeat the one message that it
-   * had already peeked at.
+   * Allows the duplicates that Kafka's Scala consumer causes by reading the stored offset before it claims a partition.
+   * It may miss the previous owner's last commit and start at the offset before that commit. It may also repeat the one
+   * message that it had already peeked at.
    */
   readBeforeClaim(consumerId: string): Excuse {
     return (repetition) => {
@@ -46,7 +46,8 @@ export class ClaimHistory implements AsyncDisposable {
         if (!thread.startsWith(`${consumerId}-`)) return false;
         const at = stored.findLastIndex((one) => one.zxid < zxid);
         const [before, last, after] = [stored[at - 1], stored[at], stored[at + 1]];
-        // If polling missed a write, the next offset that it saw is the best known upper bound.
+        // If polling missed a write, the offset that was stored at the time of the claim is unknown. Use the next
+        // polled offset as an upper bound.
         const isMissed = after !== undefined && last !== undefined && after.version > last.version + 1;
         return offset >= (before?.nextOffset ?? 0) && offset <= ((isMissed ? after : last)?.nextOffset ?? 0);
       });
@@ -76,8 +77,8 @@ export class ClaimHistory implements AsyncDisposable {
       const isExplained = ownerships.some(({ start, earlier }, n) => {
         if (ownerships[n - 1]?.isScala !== true) return false;
         if (start === offset) return true;
-        // Do not excuse the chunk if the duplicate may come from another member's bug instead: moving the stored offset
-        // back, or failing to commit.
+        // Do not allow the duplicate if a bug in another member could have caused it, either by moving the stored
+        // offset back or by failing to commit.
         const wasSetBack = earlier.some((nextOffset) => nextOffset > offset);
         const wasLeftUncommitted =
           by.some((id) => id !== consumerId) &&

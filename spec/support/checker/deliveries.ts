@@ -2,13 +2,13 @@
 import type { TopicPartition } from '../../../lib';
 import { groupBy } from '../../../lib/common/groupBy';
 
-/** A message, as reported by any kind of member. */
+/** A message that a group member has received. The member may run this connector or another Kafka client. */
 export interface Delivered extends TopicPartition {
   readonly offset: number;
   readonly value: unknown;
 }
 
-/** A message that the brokers have accepted. Not every producer learns the offset. */
+/** A message that the brokers have accepted. `offset` is missing if the producer does not report it. */
 export interface Produced extends TopicPartition {
   readonly offset?: number;
   readonly value: unknown;
@@ -21,7 +21,7 @@ export interface Receiver {
 
 export interface Repetition extends TopicPartition {
   readonly offset: number;
-  /** The consumer ids of all members that received it. If a member received it twice, its id is there twice. */
+  /** The consumer ids of all members that received the message. A member that received it twice is listed twice. */
   readonly by: readonly string[];
 }
 
@@ -90,7 +90,10 @@ export function compareDeliveries(
   return { missing, repeated, wrong, takenOver: new Set(shared.map(([at]) => at)) };
 }
 
-/** Lists where a partition's offsets do not count up by one from 0, such as "topic/partition: 5 after 3". */
+/**
+ * Checks that each partition's offsets are 0, 1, 2 and so on. Returns a text such as "topic/0: 5 after 3" for each
+ * offset that breaks the sequence.
+ */
 export function disorderOf(messages: readonly (TopicPartition & { readonly offset: number })[]): string[] {
   const last = new Map<string, number>();
   const found: string[] = [];

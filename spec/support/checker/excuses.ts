@@ -1,14 +1,17 @@
-/** The causes of repeated messages that docs/reference/delivery.md describes. */
+/** Functions that allow duplicate deliveries in a spec, for the causes that docs/reference/delivery.md describes. */
 import type { ConnectorEvents } from '../../../lib';
 import { messageOf, partitionOf, Receiver, type Delivered, type Excuse } from './deliveries';
 
-/** The recorded messages and events of a member that runs this connector. Both share the sequence number `at`. */
+/**
+ * The recorded messages and events of a member that runs this connector. `at` numbers the messages and events in one
+ * shared sequence, so their order can be compared.
+ */
 export interface Recorded extends Receiver {
   readonly messages: readonly (Delivered & { readonly at: number })[];
   readonly events: readonly { readonly at: number; readonly event: string; readonly payload: unknown }[];
 }
 
-/** Allows one more delivery of each of these messages that is at or after its partition's committed offset. */
+/** Allows each of `messages` to be delivered once more, unless it is below its partition's offset in `committed`. */
 export function uncommitted(messages: readonly Delivered[], committed: ReadonlyMap<string, number>): Excuse {
   const open = messages.filter((message) => message.offset >= (committed.get(partitionOf(message)) ?? 0));
   const names = new Set(open.map(messageOf));
@@ -16,8 +19,8 @@ export function uncommitted(messages: readonly Delivered[], committed: ReadonlyM
 }
 
 /**
- * For each session that the member has lost so far, allows one more delivery of the messages that it had received but
- * not committed at that moment.
+ * Each time the member lost its session, it may have had messages that it had received but not yet committed. Allows
+ * one more delivery of those messages per lost session.
  */
 export function lostSessions(member: Recorded): Excuse {
   const losses = member.events.filter(({ event }) => event === 'session:lost').map(({ at }) => at);

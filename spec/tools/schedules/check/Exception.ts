@@ -12,7 +12,7 @@ export interface Exception<Args extends unknown[] = never, Result = unknown> {
   readonly isException: true;
 }
 
-/** Defines a case in which a rule is waived. `applies` returns true if the history shows that case. */
+/** Defines a case in which a rule is waived. `applies` must return true if that case has occurred in the run. */
 export function exception<Args extends unknown[]>(
   applies: (history: History, ...args: Args) => boolean,
 ): Exception<Args, boolean> {

@@ -14,7 +14,7 @@ export interface Ownership extends Owned {
    * claimed the partition some time before that.
    */
   readonly fromMs: number;
-  /** When a rebalance or shutdown began to stop the partition. */
+  /** When a rebalance or shutdown began to stop delivery from the partition. */
   stopMs: number;
   toMs: number;
   end: 'released' | 'lost' | 'killed' | null;
@@ -59,8 +59,8 @@ export interface Delivery extends EntryOf<'delivered'> {
 
 export interface Commit extends EntryOf<'commit'> {
   /**
-   * Whether a migration made this commit, either to copy the offset between ZooKeeper and Kafka, or to erase the
-   * migration's mark from the offset's metadata.
+   * Whether a migration made this commit, either to copy the offset between ZooKeeper and Kafka, or to clear the
+   * migration phase that it had stored in the offset's metadata.
    */
   readonly isCopy: boolean;
 }
@@ -134,8 +134,8 @@ export function positionOf(
 }
 
 /**
- * The offset after the highest message that was delivered between `seek` and the next seek, up to `byMs`. If no message
- * was delivered, this is the position of `seek`.
+ * Returns the offset after the highest one that the owner delivered following `seek`. Deliveries after the next seek or
+ * after `byMs` are ignored. If there were no deliveries, returns the position of `seek`.
  */
 export function furthestPosition({ deliveries }: PartitionHistory, seek: Seek, byMs: number): number {
   const own = deliveries.filter((one) => one.seek === seek && one.atMs <= byMs);

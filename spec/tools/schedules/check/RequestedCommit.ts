@@ -4,8 +4,8 @@ import { TRANSIT_MS, type History } from './History';
 import { lastOwnership, type Commit, type Ownership, type PartitionHistory } from './PartitionHistory';
 
 /**
- * What a resolved `commitOffsets` call asked to store for one partition, together with the commit requests for that
- * partition that the proxies recorded up to the end of the call.
+ * Describes a successful `commitOffsets` call for one partition: the position that the call asked to store, and the
+ * commit requests that the test proxies had recorded by the end of the call.
  */
 export interface RequestedCommit {
   readonly partition: PartitionHistory;
@@ -42,8 +42,8 @@ export function requestedCommit(
       one.sentMs >= (owner?.fromMs ?? 0) &&
       one.atMs <= recordedMs,
   );
-  // Add the transit time, because a response that passes the proxy just before the call reaches the member during the
-  // call.
+  // A response that passes the proxy just before the call begins reaches the member during the call. Add the transit
+  // time so that such a commit counts, too.
   const storedDuringCall = storedByCaller
     .filter((one) => one.atMs + TRANSIT_MS >= atMs)
     .map(({ offset }) => offset);

@@ -3,7 +3,7 @@ import type { EntryOf, History, Period } from './History';
 /** A seek or commit that lasts longer than this counts as slow. On a fast network, its requests take far less time. */
 export const CALL_LIMIT_MS = 350;
 
-/** A seek or commit of an application. */
+/** One seek or `commitOffsets` call that a member's application has made, with its outcome. */
 export interface Call extends EntryOf<'call'> {
   /** When the call resolved or rejected; Infinity if it did neither. */
   readonly endMs: number;

@@ -54,7 +54,10 @@ const GROUP_RULES = [
   lookUpsAreShared,
   checkScene,
 ];
-/** The rules that are checked for each partition on its full history, even if its log was truncated or recreated. */
+/**
+ * These rules run once per partition. They get the partition's full history, even if its log was truncated or
+ * recreated.
+ */
 const OWNER_RULES = [
   oneReaderAtATime,
   onlyOwnersCommit,
@@ -69,8 +72,8 @@ const OWNER_RULES = [
   nothingIsReplayed,
 ];
 /**
- * The rules that assume that no offset is ever reused. If a log was truncated or recreated, these rules get its history
- * without the removed messages.
+ * These rules assume that no offset is ever reused. If a partition's log was truncated or recreated, they get the
+ * partition's history without the removed messages.
  */
 const OFFSET_RULES = [
   inOrder,
@@ -81,7 +84,7 @@ const OFFSET_RULES = [
   offsetsNeverGoBack,
 ];
 
-/** Applies one rule, or a few that belong together. */
+/** Runs one rule, or a few related rules, and returns the violations. */
 export type Check = () => Iterable<Violation>;
 
 /**
@@ -95,7 +98,7 @@ export function checkHistory(history: History): Violation[] {
   return all.filter((one) => one === all.find(({ rule }) => rule === one.rule));
 }
 
-/** Splits the checker's work into small checks, so that `countExceptions` can repeat each one alone. */
+/** Splits the checker's work into small checks, so that `countExceptions` can rerun only the checks that it needs. */
 export function checksOf(history: History): Check[] {
   const partitions = partitionHistories(history);
   return [

@@ -1,4 +1,4 @@
-/** The rules for what a member claims in ZooKeeper, and for what it tells a coordinator that it owns. */
+/** Checks how a member claims partitions in ZooKeeper, and which partitions it reports to the coordinator as owned. */
 import {
   claimFailedDuringFault,
   claimedNodeDisappeared,
@@ -73,7 +73,8 @@ export function* heartbeatsTellWhatIsOwned(
 
 /**
  * Checks that each JoinGroup lists the partitions that the member really owns. If an owner omits a partition, the group
- * leader reassigns it at once. If a former owner still lists it, the leader withholds it from the new owner.
+ * leader reassigns the partition at once. If a former owner still lists a partition, the leader withholds that
+ * partition from its new owner.
  */
 export function* joinsTellWhatIsOwned(
   history: History,

@@ -108,8 +108,8 @@ function passesPositionAfterSeek(partition: PartitionHistory, { member, offset, 
 }
 
 /**
- * Returns the partition's history without the messages that were finished or skipped after the ownership `lost` ended.
- * A commit that is sent through the lost session must not cover those messages.
+ * Returns the partition's history without the messages that were processed or skipped after the member lost the
+ * partition (at the end of `lost`). A commit that the member sends on its lost session must not include them.
  */
 function workBeforeLoss(partition: PartitionHistory, lost: Ownership): PartitionHistory {
   const deliveries = partition.deliveries.filter((one) =>
@@ -184,7 +184,8 @@ export function missingCommit(
   byMs: number,
 ): number | null {
   const stored = partition.commits.filter((one) => one.arrivedMs <= byMs && one.outcome === 'stored');
-  // Of the commits before this ownership, only the last counts, because a seek may have lowered the offset.
+  // Ignore all but the last commit from before this ownership. Earlier commits may be higher, because a seek can lower
+  // the stored offset.
   const first = Math.max(
     0,
     stored.findLastIndex(({ atMs }) => atMs < owner.fromMs),

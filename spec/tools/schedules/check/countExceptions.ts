@@ -4,7 +4,7 @@ import * as exported from './exceptions';
 import type { History } from './History';
 import type { Violation } from './Violation';
 
-/** All exceptions to the checker's rules, by function name. */
+/** All exceptions (cases in which one of the checker's rules is relaxed), by function name. */
 export const EXCEPTIONS: ReadonlyMap<string, Exception> = new Map(
   Object.entries<unknown>(exported).filter((entry): entry is [string, Exception] => isException(entry[1])),
 );

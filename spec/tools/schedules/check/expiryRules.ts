@@ -13,8 +13,8 @@ import { stoppedMs, type Ownership, type PartitionHistory } from './PartitionHis
 import type { Violation } from './Violation';
 
 /**
- * The time within which an owner must commit an idle partition's offset again. The limit allows for one renewal
- * interval that is missed because of a rebalance.
+ * An owner must commit an idle partition's offset again within this time. The limit is long enough for a rebalance to
+ * make the owner miss one of these periodic commits.
  */
 const RENEWAL_LIMIT_MS = 3 * RENEWAL_MS;
 

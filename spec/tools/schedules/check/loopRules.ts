@@ -60,8 +60,9 @@ function* retriesBeyondTheLimit(history: History): Iterable<Violation> {
 }
 
 /**
- * Checks that a loop with `until` processes the messages that existed when the loop began, and stops before the offset
- * given in `until`. Only loops that reach their end are checked, because the history records `until` only for them.
+ * Checks that a loop with the `until` option processes the messages that existed when the loop began, and stops before
+ * the offset given in `until`. A loop that is ended early is not checked, because the history does not record its
+ * `until` option.
  */
 export function* untilHolds(history: History, partition: PartitionHistory): Iterable<Violation> {
   const { name, ownerships, deliveries } = partition;

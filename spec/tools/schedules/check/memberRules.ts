@@ -1,4 +1,4 @@
-/** The rules about a member's process. */
+/** Checks each member's process for slow shutdowns, blocked event loops, duplicate DNS look-ups, crashes and leaks. */
 import { newCoordinatorFencesMember, realServerSlackMs } from './exceptions';
 import { COMMIT_LIMIT_MS, type History, type Rules } from './History';
 import type { Violation } from './Violation';
@@ -6,8 +6,8 @@ import type { Violation } from './Violation';
 const CLOSE_SESSION_MS = 2_000;
 const LEAVE_GROUP_MS = 6_000;
 /**
- * The extra shutdown time of a migrating member, which copies the offsets one last time and closes the ZooKeeper
- * session with which it watches the migration's phase.
+ * The extra time that a shutdown may take during a migration. The member copies the offsets one last time, and closes
+ * the ZooKeeper session that it uses to watch the migration's phase.
  */
 const MIGRATION_MS = 2_000 + CLOSE_SESSION_MS;
 const ZOOKEEPER_SESSION_MS = 6_000;
@@ -35,8 +35,8 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
 }
 
 /**
- * Reports each member whose event loop was blocked. This includes the scripted scene at the end of the seed, because
- * `serveSeeds` runs only this rule, and not `checkScene`, when an event loop is blocked.
+ * Reports each member whose event loop was blocked. Also checks the scene (the scripted scenario at the end of a run),
+ * because a run with a blocked event loop is aborted and then checked with this rule only.
  */
 export function* eventLoopsTurn(history: History): Iterable<Violation> {
   for (const { member, stack, atMs } of [...history.all('spin'), ...(history.scene?.all('spin') ?? [])])

@@ -1,4 +1,7 @@
-/** The rules for the phase in which a migration must end. A migrating group must obey all the other rules as well. */
+/**
+ * Checks that a migration between ZooKeeper and the coordinator ends in the phase that the `migrate` commands asked
+ * for. All other rules also apply to a migrating group.
+ */
 import type { MigrationPhase } from '../../../../lib';
 import type { CommandPlan } from '../plan/Schedule';
 import {
@@ -47,7 +50,7 @@ function mayCancel(history: History, write: EntryOf<'state written'>): boolean {
   );
 }
 
-/** Returns a description of each problem in `survey` which shows that the migration has not settled. */
+/** Lists the signs that the migration had not yet reached its goal when `survey`, a snapshot of the group, was taken. */
 export function migrationFlaws(history: History, survey: EntryOf<'survey'>): string[] {
   if (survey.migration === undefined) return [];
   const { phase, goal, onOtherSide } = survey.migration;

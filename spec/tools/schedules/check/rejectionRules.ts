@@ -1,4 +1,4 @@
-/** The rule for when a seek or commit may reject. */
+/** Checks that a seek or commit rejects only for an allowed reason. */
 import { callsOf, type Call } from './calls';
 import {
   callDuringShutdown,
@@ -69,8 +69,9 @@ function mayReject(history: History, own: readonly Ownership[], call: Call, erro
 }
 
 /**
- * Whether the call should have waited instead of rejecting. While a rebalance has left a member without partitions, its
- * calls must wait for that rebalance: see docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
+ * Whether the call should have waited instead of rejecting. If a member has no partitions because a rebalance is in
+ * progress, its seeks and commits must wait for that rebalance to end. See
+ * docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 function hadToWait(history: History, own: readonly Ownership[], call: Call): boolean {
   const { member, endMs } = call;

@@ -6,10 +6,7 @@ import type { Violation } from './Violation';
 
 const rule = 'removed streams end';
 
-/**
- * Checks that, once the group has settled, each `removeMessageStreams` call has resolved and the topic's loops have
- * ended.
- */
+/** Checks that, by the end of the run, each `removeMessageStreams` call has resolved and the topic's loops have ended. */
 export function* removalsEnd(history: History): Iterable<Violation> {
   const survey = history.all('survey').at(-1);
   if (survey === undefined) return;

@@ -47,7 +47,8 @@ export function* nothingIsReplayed(
 
 /**
  * Whether the member may treat the partition as new, and so read it from the beginning. A partition is new if it was
- * added after the group began to read its topic. In some cases, the member cannot tell.
+ * added after the group began to read its topic. Also returns true in the cases where the member cannot tell whether
+ * the partition is new.
  */
 function mayBeNew(history: History, start: EntryOf<'reset'>): boolean {
   const { partition } = start;

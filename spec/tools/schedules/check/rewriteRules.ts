@@ -7,9 +7,9 @@ import type { RewrittenLog } from './RewrittenLog';
 import type { Violation } from './Violation';
 
 /**
- * A weaker check for lost messages, which replaces the usual offset rules if members may not have noticed that the log
- * was truncated or recreated. Members may then skip the new messages that reuse the offsets of removed messages, but
- * must process all others.
+ * A weaker check for lost messages. It replaces the usual offset rules if the members may not have noticed that the log
+ * was truncated or recreated. The members may then skip new messages that reuse the offsets of removed ones, but must
+ * process all other messages.
  */
 export function* nothingElseIsLost(history: History, log: RewrittenLog): Iterable<Violation> {
   const rule = 'nothing is lost';

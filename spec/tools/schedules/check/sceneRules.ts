@@ -1,4 +1,4 @@
-/** The rules for the scene, which is the scripted scenario that follows the random faults of a seed. */
+/** The rules for the scene, which is a scripted scenario that follows a run's random faults. */
 import { delaysHold } from './callRules';
 import { inOrder, oneReaderAtATime } from './deliveryRules';
 import type { History } from './History';
@@ -46,8 +46,9 @@ function* delaysSpareTheNeighbours(scene: History): Iterable<Violation> {
 }
 
 /**
- * Checks the scene in which the application commits through another client, so that members commit only to keep offsets
- * from expiring. Such a renewal must neither overwrite the other client's offset nor overlap work on the partition.
+ * Checks offset renewals, which are commits that only keep a stored offset from expiring. If the application commits
+ * through another client, a renewal must not overwrite that client's offset, and must not be in flight while a message
+ * of the partition is being processed.
  */
 function* renewalsWaitForWork(
   scene: History,

@@ -3,16 +3,16 @@ import { History, type Entry } from './History';
 import { partitionHistories } from './partitionHistories';
 
 /**
- * A partition counts as old if its first message is older than this. The value is the largest safety margin that a
- * member uses to decide whether a partition is older than the group.
+ * The situation "a start in old history" is counted only if the partition's first message is older than this. Members
+ * allow a margin of up to 5 minutes when they decide whether a partition is older than their group.
  */
 const OLD_MS = 5 * 60_000;
 /** How long a member waits for a DNS look-up before it uses the last known addresses. */
 const SLOW_LOOK_UP_MS = 200;
 
 /**
- * Counts how often each situation that `--situations` lists has occurred in a run. The counts come from the recorded
- * history and not from the plan, because some planned events never happen.
+ * Counts how often each noteworthy situation has occurred in a run, for the report that `--situations` prints. The
+ * counts come from the recorded history and not from the plan, because some planned events never happen.
  */
 export function situationsOf(history: History): Record<string, number> {
   const scene = history.scene ?? new History([], history.rules);
@@ -74,7 +74,10 @@ function deliveriesWithOneSlot(history: History): number {
   }).length;
 }
 
-/** Counts the messages with the hot key that were delivered more than a second after a message with a higher offset. */
+/**
+ * Counts the messages with `HOT_KEY` (the key of half of all messages in some runs) that were delivered more than a
+ * second after a message with a higher offset.
+ */
 function waitsBehindHotKey(history: History): number {
   if (!history.all('delivered').some(({ key }) => key === HOT_KEY)) return 0;
   return partitionHistories(history).flatMap(({ deliveries }) =>
@@ -92,7 +95,7 @@ function waitsBehindHotKey(history: History): number {
   ).length;
 }
 
-/** Counts the offsets in `until` at which a loop has stopped, although the log had more messages. */
+/** Counts how often a loop stopped at an offset given in its `until` option, although the log had more messages. */
 function stopsAtListedOffsets(history: History): number {
   return history
     .all('end reached')
@@ -142,7 +145,7 @@ function startsInOldHistory(history: History): number {
   }).length;
 }
 
-/** Counts the messages that were processed for the second time while a rebalance waited for them. */
+/** Counts how often a rebalance began while a member was processing a message that had been processed before. */
 function replaysInterrupted(scene: History): number {
   const all = scene.all('processed');
   return all.filter(
@@ -186,8 +189,8 @@ function claimsAfter(scene: History, events: readonly Entry[]): number {
 }
 
 /**
- * Counts the messages that took more than two offset renewal intervals to process, if another client commits in this
- * scene.
+ * Counts the messages whose processing took more than twice the interval at which members renew their stored offsets.
+ * Returns 0 unless another client commits offsets for the group in this scenario.
  */
 function longWork(scene: History): number {
   if (scene.all('committed elsewhere').length === 0) return 0;

@@ -47,8 +47,8 @@ function isCooperative(history: History, member: string): boolean {
 }
 
 /**
- * Reports each message that waited too long in the log while its stream, in a cooperative member, was idle. This finds
- * an interruption of delivery even if the member emits no event for the interruption.
+ * Reports each message that a cooperative member left unread for too long while the message's stream was idle. This
+ * detects a pause in delivery even if the member emits no event for that pause.
  */
 export function* nothingStayingPauses(
   history: History,
@@ -155,8 +155,8 @@ function isStillAssigned(history: History, owner: Ownership): boolean {
 }
 
 /**
- * In a ZooKeeper group, whether the stream that released the partition is also its next owner, with nothing in between
- * that could have changed the assignment. Such a release was unnecessary.
+ * Whether a member of a ZooKeeper group released the partition unnecessarily. That is the case if the same stream got
+ * the partition back, and nothing had happened in between that could have changed the assignment.
  */
 function comesStraightBack(history: History, owner: Ownership, next: Ownership | undefined): boolean {
   if (partitionDoesNotComeBack(history, owner, next)) return false;

@@ -7,14 +7,15 @@ const rule = 'partitions take turns';
 
 /**
  * The number of messages over which fairness is measured: while one partition delivers this many, every other partition
- * must deliver at least half as many. The window must not be much shorter, because even with fair turns, one fetch of
- * the other partition can fall just outside each end of the window.
+ * must deliver at least half as many. A much shorter window would report false violations, because even with fair
+ * turns, the other partition's fetches can fall just before and just after the window.
  */
 const WINDOW = 8 * MESSAGES_PER_FETCH;
 
 /**
- * Checks that partitions take fair turns while a member reads the backlog at the end of a seed. The partitions are
- * comparable, because they share one stream, have equal messages and equally fast brokers, and suffer no faults.
+ * Checks that no partition is starved while a member reads the backlog that is produced at the end of a run. The
+ * partitions should advance at the same rate, because they share one stream, their messages are alike, their brokers
+ * are equally fast, and no faults are injected.
  */
 export function* partitionsTakeTurns(history: History): Iterable<Violation> {
   const isBacklog = ({ partition }: { partition: string }): boolean =>
