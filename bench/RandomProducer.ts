@@ -32,7 +32,9 @@ export class RandomProducer implements Disposable {
     await inParallel(Array(this.#partitions).keys(), (partition) => this.#send(partition));
   }
 
-  /** Writes to random partitions at a steady rate. A value has only zeros, unless `fill` changes it. */
+  /**
+   * Writes to random partitions at a steady rate. Each message's value is all zero bytes, unless `fill` overwrites it.
+   */
   async write(count: number, perSecond: number, fill?: (value: Buffer) => void): Promise<void> {
     const startMs = performance.now();
     const sends: Promise<unknown>[] = [];

@@ -35,7 +35,8 @@ export function savedSectionsOf(
   report: Report,
 ): Map<string, string> {
   const sections = new Map<string, string>();
-  // If the other Kafka clients were not measured in this run, keep the saved report, which includes their figures.
+  // The saved report of a benchmark in COMPARISONS includes figures for other Kafka clients. Do not overwrite that
+  // report if this run did not measure those clients.
   const page = COMPARISONS.includes(part) && !isCompared ? null : PAGES[part];
   if (page !== null) sections.set(page, figuresSectionOf(part, facts, report));
   const { checks, failures = [] } = report;

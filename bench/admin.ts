@@ -1,4 +1,7 @@
-/** Time and memory of `zkconsumer` with 10,000 partitions in 500 groups, on real servers. Needs a JDK and Maven. */
+/**
+ * Measures the run time and memory of `zkconsumer` on real servers with 10,000 partitions in 500 groups. Needs a JDK
+ * and Maven.
+ */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -43,7 +46,7 @@ interface CommandFigures {
   /** Where the groups have their offsets. */
   readonly store: 'ZooKeeper' | 'Kafka' | 'both';
   readonly ms: Sides<number>;
-  /** The peak resident size of the working tree's command, over all rounds. */
+  /** The command's peak resident memory in MB, over all rounds. Only the working tree's build is counted. */
   readonly mb: number;
 }
 

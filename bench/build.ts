@@ -7,7 +7,10 @@ import { compileJava, kafkaJars } from '../spec/support/cluster/kafkaJars';
 
 export const ROOT = path.resolve(__dirname, '..');
 export const BUILD = path.join(__dirname, 'build');
-/** The compiled clients. The package itself is in build/lib, built as for publication. */
+/**
+ * The folder with the compiled benchmark clients. They load the package from build/lib, which is built the same way as
+ * a published release.
+ */
 export const CLIENTS_FOLDER = path.join(BUILD, 'bench', 'clients');
 
 const JAVA_FOLDER = path.join(__dirname, 'java');

@@ -26,7 +26,10 @@ export interface Cell {
   readonly perSecond?: number;
   /** The number of live messages that are sent before the measurement starts. Default: WARM_UP in liveTraffic.ts. */
   readonly warmUpMessages?: number;
-  /** Xorshift steps to compute for each message, in a cell of the kind 'work'. If unset, the client parses the JSON. */
+  /**
+   * The simulated CPU work per message in a cell of the kind 'work', as a number of xorshift steps. If unset, the
+   * client parses each message's JSON instead.
+   */
   readonly steps?: number;
 }
 
@@ -88,7 +91,10 @@ export const CELLS: readonly Cell[] = [
   ...byCodec('old-1024', { kafka: '0.10.2.2', sizeBytes: 1024 }, [1000, 400, 600, 600]),
 ];
 
-/** Whether `start` is the cell's name or its first words: "live-500" matches "live-500-100" and "live-500-2000". */
+/**
+ * Whether the cell's name equals `start`, or begins with `start` and a hyphen. For example, "live-500" matches
+ * "live-500-100" and "live-500-2000".
+ */
 export function isNamed({ name }: Cell, start: string): boolean {
   return `${name}-`.startsWith(`${start}-`);
 }

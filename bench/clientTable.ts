@@ -17,23 +17,30 @@ interface Traits extends Manner {
     | 'platformatic'
     | 'kafkajs'
     | 'kafkaNode';
-  /** The connector's kind of group. Default: 'zookeeper' in cells of the kind 'backlog', otherwise 'coordinator'. */
+  /**
+   * Whether the connector joins a ZooKeeper group or a coordinator group. Default: 'zookeeper' for workloads (cells) of
+   * the kind 'backlog', otherwise 'coordinator'.
+   */
   readonly membership?: Job['membership'];
   /** Whether the client runs on the Node 24 from bench/package.json, instead of the Node that runs the benchmark. */
   readonly isOnNode24?: true;
   /** Whether the client reads a topic in which all messages have the same key. */
   readonly hasHotKey?: true;
-  /** The kinds of cell that the client can read. Default: BACKLOGS. */
+  /** The kinds of workload (cell) on which the client can be measured. Default: BACKLOGS. */
   readonly kinds?: readonly Cell['kind'][];
   /**
-   * Returns whether the client can read a cell whose kind is in `kinds`. Default: the client can read all such cells.
+   * Narrows `kinds` further, for example by codec or Kafka release. Returns false for a cell that the client cannot
+   * read.
    */
   readonly supports?: (cell: Cell) => boolean;
 }
 
 export interface Client extends Traits {
   readonly name: ClientName;
-  /** The folder with the client's compiled program. Default: CLIENTS_FOLDER, which uses the working tree's build. */
+  /**
+   * The folder with the client's compiled program. Default: CLIENTS_FOLDER, whose programs load the package as built
+   * from the working tree.
+   */
   readonly folder?: string;
   /** The maximum number of rounds in which this client runs. Default: no limit. */
   readonly maxRounds?: number;

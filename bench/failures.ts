@@ -2,7 +2,10 @@ import { clientNamed } from './clientTable';
 import { isRed } from './figures';
 import type { CellResult } from './results';
 
-/** A line for `Report.failures` if any of the subject's runs has failed, with the reason of the first failure. */
+/**
+ * Returns one line for `Report.failures` that names `subject` and says why its first failed run failed. Returns an
+ * empty list if no run failed.
+ */
 export function failuresOf(subject: string, runs: readonly object[]): string[] {
   const failed = runs.filter(isRed);
   const share = runs.length > 1 ? `, in ${failed.length} of ${runs.length} runs` : '';

@@ -13,7 +13,7 @@ export interface RunFigures {
   readonly brokerCpuMicros: number;
   /** How many cores all other processes on the machine kept busy during the run. */
   readonly otherCores: number;
-  /** Only Node clients have event loop figures, and not with live traffic. */
+  /** Event loop figures are measured only for Node clients, and only in runs without live traffic. */
   readonly eventLoop?: EventLoopFigures | undefined;
   /** The time from sending a message to its delivery. Only measured with live traffic. */
   readonly latencyMs?: Percentiles | undefined;

@@ -19,7 +19,8 @@ export interface Frame {
    */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
   /**
-   * Updates the Markdown reports in results/ if `isSaved` is set. Also prints the report, unless `isFinal` is false.
+   * Prints the report, unless `isFinal` is false. If the option `isSaved` is set, also updates the Markdown reports in
+   * results/.
    */
   readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;
   /** Records the error that ended the benchmark in the Markdown reports in results/, if `isSaved` is set. */

@@ -1,6 +1,6 @@
 /**
- * The types and functions with which every benchmark checks its figures against pass/fail limits.
- * docs/internals/benchmarks.md explains the rule.
+ * The types and functions with which every benchmark checks its figures against pass/fail limits. See
+ * docs/internals/benchmarks.md for the rule behind the limits.
  */
 
 export interface Target {
@@ -9,13 +9,13 @@ export interface Target {
   readonly limit: number;
 }
 
-/** A measured figure with its target. */
+/** A measured figure and the pass/fail limit that it must meet. */
 export interface Check {
   readonly title: string;
   readonly target: Target;
   /** The measured value. NaN if one of the client runs that are needed to compute the value has failed. */
   readonly value: number;
-  /** How many decimal places the pages show. */
+  /** How many decimal places of the value the reports show. */
   readonly digits: number;
   /** Shown next to the value, for example the two sides of a ratio. */
   readonly detail?: string | undefined;

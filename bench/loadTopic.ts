@@ -7,7 +7,9 @@ import { javaCommand } from './commands';
 import type { Contents } from './figures';
 
 const LIMIT_MS = 600_000;
-/** Partitions are added in steps of this size. With more at once, the wait for the topic could time out. */
+/**
+ * Partitions are added in steps of this size. If more were added at once, waiting for them to be ready could time out.
+ */
 const PARTITION_STEP = 3_000;
 /**
  * A producer `batch.size` with room for two messages. Getting such small batches by flushing the producer would fill
@@ -16,7 +18,7 @@ const PARTITION_STEP = 3_000;
 const TINY_BATCH_BYTES = 310;
 const run = promisify(execFile);
 
-/** A topic that was filled with messages of the cell's kind. */
+/** A topic that was prepared for a workload, with the count and checksum of its messages. */
 export interface LoadedTopic extends Contents {
   readonly topic: string;
 }

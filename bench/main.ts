@@ -51,7 +51,8 @@ import { clientsIn, roundsIn, withMaxRounds } from './throughput/plan';
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /**
- * The function that runs each part of the benchmark. It prints the report, and resolves with whether the part passed.
+ * Maps each benchmark to the function that runs it. Each function prints a report, and resolves to true if the
+ * benchmark passed.
  */
 const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Promise<boolean>>> = {
   throughput: measureThroughput,
@@ -172,7 +173,7 @@ async function measureRebalances(options: BenchOptions, frame: Frame): Promise<b
   const results = await frame.keep({ plan, groups, assignor });
   const report = rebalanceReport(results);
   await frame.publish(results, report);
-  // A quick run ignores the limits, which apply to groups of the full size.
+  // A quick run uses smaller groups, so it ignores the pass/fail limits, which are set for full-size groups.
   return (options.isQuick || passes(report.checks)) && !Object.values(groups).some(isRed);
 }
 
@@ -183,7 +184,8 @@ async function measureMigration(options: BenchOptions, frame: Frame): Promise<bo
   const results = await frame.keep({ rounds, groups });
   const report = migrationReport(results);
   await frame.publish(results, report);
-  // A quick run checks only delivery and no times, so that it also passes on a busy machine.
+  // A quick run only checks for lost and repeated messages. It skips the time limits, so that it passes on a busy
+  // machine.
   return passes(options.isQuick ? deliveryChecksOf(groups) : report.checks);
 }
 
@@ -209,7 +211,10 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
   return 0;
 }
 
-/** Whether the run may need the packages of bench/package.json, which are large. */
+/**
+ * Whether the run may need the packages in bench/package.json, such as other Kafka clients. They are large, so they are
+ * only installed when needed.
+ */
 function needsPeers({ parts, clients, isCompared, profile: profiled }: BenchOptions): boolean {
   const named = profiled === null ? clients : [profiled];
   if (named === null) return isCompared || parts.includes('targets');

@@ -3,7 +3,10 @@ import type { Percentiles } from './clients/job';
 import { isRed, medianOf, spreadOf, type RunFigures, type Spread } from './figures';
 import type { CellResult, ClientResult, RunFacts } from './results';
 
-/** If other processes keep more cores busy than this, two cores are not enough for the client and the broker. */
+/**
+ * The report warns that speeds are unreliable if other processes kept more than this many cores busy. On a two-core
+ * machine, too little CPU is then left for the client and the broker.
+ */
 const QUIET_CORES = 0.25;
 
 /** Returns the report lines that state the command, date, commit and machine of a benchmark run. */
@@ -55,7 +58,7 @@ export const cellSections = (cells: readonly CellResult[]): string[] => [
   ...cells.flatMap((cell) => ['', `#### ${cell.name}`, '', ...cellTable(cell)]),
 ];
 
-/** The row of a client: its figures, or the reason why there are none. */
+/** Returns a client's table row, which shows either its figures or the reason why a run failed. */
 function clientRow(result: ClientResult): string[] {
   const { title } = clientNamed(result.client);
   const { runs } = result;

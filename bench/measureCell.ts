@@ -60,8 +60,8 @@ export async function measureCell(
 }
 
 /**
- * The clients take turns, so that other load on the machine affects them equally. Each round starts with a different
- * client.
+ * Runs each client once per round. The clients take turns, so that other load on the machine affects them equally. Each
+ * round starts with a different client.
  */
 async function runRounds(
   surroundings: Surroundings,

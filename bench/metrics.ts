@@ -1,4 +1,4 @@
-/** What metrics cost per message. Needs a JDK and Maven. */
+/** Measures the CPU time that metrics add per message. Needs a JDK and Maven. */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';

@@ -1,4 +1,7 @@
-/** How fast the page of `zkconsumer monitor` is with 500 groups and 10,000 partitions. Needs Chromium. */
+/**
+ * Measures how fast the web page of `zkconsumer monitor` loads and updates with 500 groups and 10,000 partitions. Needs
+ * Chromium.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { Browser, Page } from 'playwright-core';
@@ -21,7 +24,10 @@ const UPDATES = 20;
 const PAUSE_MS = 500;
 const VIEWPORT = { width: 1920, height: 1080 };
 
-/** Makes up lags so that each round changes every curve, and also which rows come first. */
+/**
+ * Generates fake consumer lags. They differ between rounds, so that each update changes every lag chart and the order
+ * of the rows.
+ */
 const lagOf = (round: number, seed: number) => (time: number, partition: number) =>
   50_000 * (1 + Math.sin(40 * time + 3 * round + seed + partition));
 
@@ -68,7 +74,10 @@ interface MonitorFigures {
   readonly scenes: readonly SceneFigures[];
 }
 
-/** Makes `painted` resolve with the time at which the next change of the table has been painted. */
+/**
+ * A script that runs in the browser. It sets `window.painted` to a promise, which resolves with the time at which the
+ * next change to the page's table was painted.
+ */
 const WATCH_TABLE = `window.painted = new Promise((resolve) => {
   new MutationObserver((changes, observer) => {
     if (!changes.some(({ target }) => target.querySelector?.('tbody') ?? target.closest?.('tbody'))) return;
@@ -84,7 +93,7 @@ async function load(browser: Browser, url: string): Promise<{ page: Page; paintM
   return { page, paintMs: Math.round(await page.evaluate<number>('painted')) };
 }
 
-/** The main thread's time in all its tasks, for each update. */
+/** Updates the page repeatedly, and returns how many ms the browser's main thread was busy with each update. */
 async function measureUpdates(page: Page, update: (round: number) => void): Promise<number[]> {
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable');

@@ -9,7 +9,10 @@ import { clientsIn } from './throughput/plan';
 
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
-/** The parts that run by default. `npm run test:all` runs them all, and `npm run test:release` only "regression". */
+/**
+ * The benchmarks ("parts") that run by default. `npm run test:all` runs all of them, and `npm run test:release` runs
+ * only "regression".
+ */
 export const PARTS = [
   ...QUICK_PARTS,
   'regression',
@@ -22,7 +25,8 @@ export const PARTS = [
 /** The parts that --compare runs. */
 export const COMPARISONS: readonly Part[] = ['peers', ...CELL_PARTS, 'threads', 'load'];
 /**
- * The command-line options that apply only to the benchmarks in CELL_PARTS. The others have fixed clients and topics.
+ * These command-line options apply only to the benchmarks in CELL_PARTS. All other benchmarks have fixed clients and
+ * topics.
  */
 const THROUGHPUT_OPTIONS = ['cells', 'clients'] as const;
 const NOT_WITH_AGAINST = ['part', 'compare', 'quick', 'save', 'profile'] as const;
@@ -51,7 +55,7 @@ export interface BenchOptions {
   /** The number of rounds, or null for each part's default. */
   readonly rounds: number | null;
   readonly isQuick: boolean;
-  /** Whether to write the pages in results/. True for a full run, and with --save. */
+  /** Whether to write the Markdown reports in results/. True for a full run, or if --save is given. */
   readonly isSaved: boolean;
   /** Whether to use the existing build. */
   readonly isBuilt: boolean;

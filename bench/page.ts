@@ -24,7 +24,7 @@ export function figuresSectionOf(part: string, facts: RunFacts, report: Report):
 
 /**
  * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values,
- * because another report may already show these figures, measured in a different run.
+ * because they could contradict another report that shows the same figures from a different run.
  */
 export function verdictsSectionOf(
   part: string,
@@ -52,7 +52,10 @@ export function gateReport(checks: readonly Check[], cells: readonly CellResult[
   };
 }
 
-/** Keeps only the first line of each failure, because a client's log can follow it. */
+/**
+ * Formats failures as a Markdown list. Only the first line of each failure is shown, because the rest may be a client's
+ * log.
+ */
 function failureList(failures: readonly string[]): string {
   return failures.map((failure) => `- **FAILED:** ${failure.split('\n')[0] ?? ''}`).join('\n');
 }

@@ -14,8 +14,8 @@ export const GO_CLIENT = path.join(__dirname, 'build', 'franz-go');
 
 const CONFLUENT = '@confluentinc/kafka-javascript';
 /**
- * The installed version of Confluent's client, or null if it is missing. The client must be installed by hand and is
- * not in package.json, because without access to GitHub, `npm ci` would compile all of librdkafka.
+ * The installed version of Confluent's client, or null if it is missing. Install that client by hand. It is left out of
+ * package.json because `npm ci` would compile all of librdkafka on a machine without access to GitHub.
  */
 export const CONFLUENT_VERSION = installedVersion(CONFLUENT);
 

@@ -5,7 +5,7 @@ import { isRed, type Run } from './figures';
 import type { Check } from './limits';
 import type { MachineFacts } from './machine';
 
-/** All runs of one client in one cell. */
+/** All runs of one client on one workload (a cell). */
 export interface ClientResult {
   readonly client: ClientName;
   readonly settings?: Settings | undefined;
@@ -41,7 +41,7 @@ export function hasRedRun({ clients }: CellResult): boolean {
   return clients.some(({ runs }) => runs.some(isRed));
 }
 
-/** The text and the checks that a part produces from its measurements. */
+/** The report text and the pass/fail checks that a benchmark produces from its measurements. */
 export interface Report {
   /** The main results in plain words, one paragraph each. */
   readonly summary: readonly string[];
@@ -50,6 +50,6 @@ export interface Report {
   /** Further lines of Markdown, which are printed but not saved in results/. */
   readonly raw?: readonly string[];
   readonly checks: readonly Check[];
-  /** Which runs have failed and why, whether or not a check or a table uses them. */
+  /** Describes which runs failed and why. This includes runs that no check or table uses. */
   readonly failures?: readonly string[];
 }

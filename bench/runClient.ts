@@ -112,7 +112,7 @@ async function reportOf(
   }
 }
 
-/** The first error line, without a logger's warnings before it. */
+/** Returns the first line of stderr that mentions an error or exception, skipping any log warnings before it. */
 function firstLine(errors: string): string {
   const lines = errors.split('\n').filter((line) => line.trim() !== '');
   return lines.find((line) => /error|exception/i.test(line)) ?? lines[0] ?? 'no error message';

@@ -5,7 +5,10 @@ import { FaultProxy } from '../spec/support/proxy/FaultProxy';
 import { javaClasspath } from './build';
 import { KAFKAS, LATENCIES, type Cell } from './cells';
 
-/** JVM flags for the broker: full JIT compilation, and a heap for 10,000 partitions. The specs need neither. */
+/**
+ * JVM flags that give the broker full JIT compilation and enough heap for 10,000 partitions. The brokers in the specs
+ * need neither.
+ */
 export const BROKER_FLAGS = ['-Xmx4g', '-XX:TieredStopAtLevel=4'];
 
 /** The cluster and the tools that a run of a client needs. */

@@ -25,7 +25,8 @@ export class Measure {
   readonly #target: number;
   readonly #profileFile: string | null;
   /**
-   * Watches for event loop delays. Null with live traffic, where its timers would use more CPU than the messages do.
+   * Watches for event loop delays. Null in runs with live traffic, where the watcher's timers would use more CPU than
+   * processing the messages does.
    */
   readonly #eventLoop: EventLoopWatch | null;
   /** The checksum so far, as an int32. */
@@ -69,8 +70,8 @@ export class Measure {
   }
 
   /**
-   * Starts the clock, unless it is running. A client that decodes a whole fetch response before it delivers calls this
-   * when the response arrives, so that the decoding is timed too.
+   * Starts the clock, unless it is already running. Some clients decode a whole fetch response before they deliver its
+   * first message. They call this method when the response arrives, so that the decoding is timed too.
    */
   begin(): void {
     if (this.#firstMs > 0) return;
@@ -88,7 +89,8 @@ export function checksumOf(value: Buffer): number {
 }
 
 /**
- * A faster `readInt32LE`. With Node's argument check, the checksum would be a tenth of the work for a small message.
+ * A faster `readInt32LE` that does not validate its arguments. With Node's validation, the checksum would take a tenth
+ * of the CPU time spent on a small message.
  */
 function int32At(bytes: Buffer, at: number): number {
   return (

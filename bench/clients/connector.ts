@@ -14,7 +14,7 @@ import { measureFor } from './LiveMeasure';
 
 const job = readJob();
 const measure = measureFor(job);
-/** The connector keeps the default settings for the job's kind of group. */
+/** The connector under test. Apart from the addresses, the group and the start offset, it uses default settings. */
 const connector = new ZookeeperConsumerConnector({
   ...(job.membership === 'zookeeper'
     ? { 'zookeeper.connect': job.zookeeper }
@@ -23,7 +23,7 @@ const connector = new ZookeeperConsumerConnector({
   'auto.offset.reset': job.isLive ? 'largest' : 'smallest',
 });
 
-/** The read loop for each kind of delivery. Each loop resolves after the last message. */
+/** One read loop for each API that `job.delivery` can select. Each loop resolves after the last message. */
 const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
   async batches() {
     for await (const { messages } of (await openStream()).batches()) {
@@ -37,7 +37,7 @@ const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
   },
   async forEach() {
     const stream = await openStream();
-    // forEach itself only resolves on shutdown, which is not part of the measurement.
+    // Resolve at the last message. The promise from forEach only resolves on shutdown, which must not be timed.
     await new Promise<void>((resolve, reject) => {
       // eslint-disable-next-line @typescript-eslint/require-await -- the cost of an async function is measured
       const work = async ({ value }: Message): Promise<void> => {

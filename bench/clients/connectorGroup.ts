@@ -1,9 +1,11 @@
 /**
- * Runs members of one group, whose settings are JSON in the first argument. Takes the commands "join MEMBER TOPIC..."
- * and "leave MEMBER". Prints "rebalanced MEMBER TIME", "phase MEMBER TIME PHASE" in a migration, and for each message
- * "read MEMBER TIME TOPIC/PARTITION OFFSET TIMESTAMP".
+ * Runs several members of one consumer group. The first argument holds their settings as JSON.
  *
- * Each member has its own thread, like a Java consumer. A new member reuses the thread of one that has left.
+ * Reads the commands "join MEMBER TOPIC..." and "leave MEMBER" from stdin. Prints "rebalanced MEMBER TIME" after each
+ * rebalance, "phase MEMBER TIME PHASE" when a migration enters a new phase, and "read MEMBER TIME TOPIC/PARTITION
+ * OFFSET TIMESTAMP" for each message.
+ *
+ * Each member has its own thread, like a Java consumer. A new member reuses the thread of a member that has left.
  */
 import { createInterface } from 'node:readline';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';

@@ -38,16 +38,19 @@ export interface Job extends Manner {
   readonly group: string;
   /** Number of messages in the topic. */
   readonly messages: number;
-  /** Whether to start at the end of the topic, and wait for the messages. */
+  /**
+   * Whether the run has live traffic: the client starts at the end of the topic and reads messages as they are
+   * produced.
+   */
   readonly isLive: boolean;
   /**
    * The simulated work in the "threads" benchmark: the number of xorshift steps to compute for each message. With 0,
    * the client parses the message's JSON instead.
    */
   readonly steps: number;
-  /** The kind of group, for the connector. */
+  /** Whether the connector joins a ZooKeeper group or a coordinator group. Other clients ignore this field. */
   readonly membership: 'zookeeper' | 'coordinator';
-  /** File for a CPU profile from the first message to the last; null for no profile. */
+  /** Where to write a CPU profile that covers the time from the first message to the last. Null turns profiling off. */
   readonly profileFile: string | null;
 }
 
@@ -72,7 +75,7 @@ export interface EventLoopFigures {
   readonly workMs: Percentiles;
 }
 
-/** The last line of a client's output, as JSON. */
+/** The results of one run. The client prints them as JSON on the last line of its output. */
 export interface ClientReport {
   readonly messages: number;
   readonly checksum: number;
@@ -83,7 +86,7 @@ export interface ClientReport {
   /** Processor time of the process since its start. */
   readonly cpuMs: number;
   readonly maxRssBytes: number;
-  /** Only Node clients report event loop figures, and not with live traffic. */
+  /** Event loop figures are measured only for Node clients, and only in runs without live traffic. */
   readonly eventLoop?: EventLoopFigures | undefined;
   /** The time from sending a message to its delivery. Only reported with live traffic. */
   readonly latencyMs?: Percentiles | undefined;

@@ -26,7 +26,8 @@ async function main(): Promise<void> {
   }
   let isOver = false;
   await consumer.run({
-    // With autoCommit, kafkajs would commit after each batch despite the interval.
+    // Turn autoCommit off if an interval is set. Otherwise kafkajs would ignore the interval and commit after each
+    // batch.
     ...(autoCommitInterval !== undefined && { autoCommit: false, autoCommitInterval }),
     eachBatch: async (given) => {
       if (isOver) return;

@@ -1,7 +1,7 @@
 /**
  * Reads a topic repeatedly, with metrics collection alternately on and off, and prints the CPU times. Both cases use
- * the same connector. V8 would optimize two copies of the code so differently that the difference would hide the
- * overhead.
+ * the same connector. With a separate copy of the code for each case, V8 would optimize the copies so differently that
+ * the overhead of metrics would be lost in the difference.
  */
 import { Registry } from 'prom-client';
 
@@ -82,7 +82,8 @@ async function main({
   let unscrapedMs = 0;
   for (let round = -WARM_UPS; round < rounds; round += 1) {
     const ns = { on: 0, off: 0 };
-    // The order is random, because a fixed one could fall in step with the garbage collector.
+    // Randomize whether "on" or "off" runs first. With a fixed order, garbage collections could keep hitting the same
+    // side.
     for (const side of Math.random() < 0.5 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
       isOn = side === 'on';
       const [before, startedMs] = [process.cpuUsage(), performance.now()];

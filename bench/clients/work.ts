@@ -28,7 +28,10 @@ export function workOf({ steps, tally }: WorkSettings): (message: Message) => vo
   };
 }
 
-/** Runs a xorshift generator. Each step needs the one before, so no compiler can skip steps or run them in parallel. */
+/**
+ * Simulates CPU work with a xorshift generator. Each step depends on the previous result, so no compiler can skip steps
+ * or run them in parallel.
+ */
 function compute(seed: number, steps: number): number {
   let state = seed | 0;
   for (let step = 0; step < steps; step++) {

@@ -68,7 +68,7 @@ func run(args []string) error {
 	var first start
 	var result report
 	var live latencies
-	// By default, a new group starts at the first message.
+	// No start offset is needed for a backlog, because franz-go starts a new group at the earliest offset by default.
 	option, add := kgo.WithHooks(&first), func(record *kgo.Record) { result.add(record.Value) }
 	if args[4] == "live" {
 		option = kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd())

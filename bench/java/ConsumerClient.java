@@ -17,7 +17,7 @@ public class ConsumerClient {
         properties.put("bootstrap.servers", args[0]);
         properties.put("group.id", args[2]);
         properties.put("auto.offset.reset", "earliest");
-        // throughput/peerSettings.ts explains why CRC checks are off.
+        // Turn CRC checks off, as the Java client's documentation suggests for the highest throughput.
         properties.put("check.crcs", "false");
         properties.put("key.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");
         properties.put("value.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer");

@@ -56,7 +56,7 @@ public class Group {
                 }
             });
             while (RUNNING.contains(member)) {
-                // poll(long) would deliver nothing until a rebalance has ended.
+                // Use poll(Duration), because poll(long) would deliver nothing until a rebalance has ended.
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(PRINT_INTERVAL_MS))) {
                     LINES.append("read " + member + " " + System.currentTimeMillis() + " " + record.topic() + "/"
                             + record.partition() + " " + record.offset() + " " + record.timestamp() + "\n");

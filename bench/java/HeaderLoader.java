@@ -1,4 +1,7 @@
-/** A Loader that adds four typical headers. It is a class of its own because Kafka 0.10 cannot compile it. */
+/**
+ * Fills a topic like Loader, but adds four typical headers to each message. This is a separate class because it does
+ * not compile against Kafka 0.10, which has no headers.
+ */
 public class HeaderLoader {
     public static void main(String[] args) throws Exception {
         byte[] trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01".getBytes();

@@ -4,7 +4,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 
-/** Times a client from its first message to its last, and prints the ClientReport of clients/job.ts. */
+/**
+ * Times a client from its first message to its last, and prints the results as JSON, in the format of `ClientReport` in
+ * clients/job.ts.
+ */
 final class Report {
     private static final OperatingSystemMXBean SYSTEM =
         (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();

@@ -15,8 +15,9 @@ import org.apache.log4j.Level;
 import org.apache.log4j.Logger;
 
 /**
- * Works on COUNT messages with the original Scala connector, like clients/connectorWork.ts, and prints a report.
- * Arguments: ZOOKEEPER TOPIC GROUP COUNT THREADS STEPS. With 0 steps of computing, the work is to parse the JSON.
+ * Processes COUNT messages with the original Scala connector, like clients/connectorWork.ts, and prints a report.
+ * Arguments: ZOOKEEPER TOPIC GROUP COUNT THREADS STEPS. STEPS is the number of xorshift steps to compute for each
+ * message. If STEPS is 0, each message's JSON is parsed instead.
  */
 @SuppressWarnings("deprecation")
 public class ScalaClient {
@@ -87,7 +88,7 @@ public class ScalaClient {
             sum = checksum.sum();
         }
 
-        /** The same operations as in clients/work.ts. */
+        /** Simulates CPU work with the same xorshift steps as clients/work.ts. */
         private int compute(int seed) {
             int state = seed;
             for (int step = 0; step < steps; step++) {

@@ -8,7 +8,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Divides the partitions into slices, which take turns. In each interval, writes one message to each partition of a slice.
+ * Produces a steady load. The partitions are split into SLICES sets. Every INTERVAL_MS, the producer writes one message
+ * to each partition of the next set.
  * Arguments: BROKER TOPIC[,TOPIC]... PARTITIONS_PER_TOPIC SIZE INTERVAL_MS SLICES.
  */
 public class SteadyProducer {
@@ -24,12 +25,12 @@ public class SteadyProducer {
                 records.add(new ProducerRecord<>(topic, partition, null, value));
             }
         }
-        // Without shuffling, a slice could consist of exactly the partitions of one member.
+        // Shuffle, so that a slice does not coincide with the partitions that are assigned to one consumer.
         Collections.shuffle(records, new Random(1));
         Properties properties = new Properties();
         properties.put("bootstrap.servers", args[0]);
         properties.put("acks", "1");
-        // Only flush() sends, so that one request carries the messages of all partitions.
+        // The long linger time holds messages back until flush(), so that one request carries all messages of a slice.
         properties.put("linger.ms", "1000");
         ByteArraySerializer bytes = new ByteArraySerializer();
         try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(properties, bytes, bytes)) {

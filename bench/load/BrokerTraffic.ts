@@ -50,7 +50,7 @@ export class BrokerTraffic implements AsyncDisposable {
 
   #carry(link: Link, brokerId: number): void {
     const connection: ConnectionTraffic = { brokerId, clientId: null, fetches: 0, fetchBytes: 0 };
-    /** The sizes of the fetches without a response, by correlation id. */
+    /** The size in bytes of each fetch request that is still in flight, by correlation id. */
     const pending = new Map<number, number>();
     this.#connections.push(connection);
     passBytes(link);

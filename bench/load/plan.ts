@@ -11,14 +11,14 @@ export interface LoadPlan {
   readonly clients: readonly LoadClient[];
   readonly partitionCounts: readonly number[];
   readonly rounds: number;
-  /** How long each figure is measured. */
+  /** The length of one measurement window. */
   readonly windowMs: number;
 }
 
 export const LOAD = {
   /**
-   * The `fetch.max.wait.ms` for all clients, which is the default of ZooKeeper groups. Coordinator groups and the Java
-   * client default to 500 ms, which would make idling cheaper.
+   * All clients use this `fetch.max.wait.ms`. 100 ms is the default for ZooKeeper groups. Coordinator groups and the
+   * Java client default to 500 ms, with which an idle consumer would cause less load.
    */
   fetchWaitMs: 100,
   /** `metadata.max.age.ms` is shorter than any default, so that a measurement includes several metadata refreshes. */

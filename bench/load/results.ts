@@ -4,7 +4,10 @@ import type { LoadClient } from './plan';
 /** The connections that one client has opened. */
 export interface ConnectionResult {
   readonly client: LoadClient;
-  /** For each broker, the connections that the client opened until it had read from all partitions. */
+  /**
+   * The number of connections that the client opened to each broker while it started up and joined the group.
+   * `fetching` counts the connections that carried fetch requests, and `others` counts the rest.
+   */
   readonly toJoin: readonly { readonly fetching: number; readonly others: number }[];
   /** The number of new connections to all brokers in the steady state after joining. */
   readonly steady: number;

@@ -13,7 +13,7 @@ import type { MigrationRun, MigrationRuns, SwitchFigures } from './results';
 
 const TOPICS = ['bench-migration'];
 const MEMBERS = Array.from({ length: MIGRATION.members }, (_, at) => `member-${at}`);
-/** The member whose phases are reported. */
+/** The report shows how long each migration phase took, as seen by this one member. */
 const WITNESS = 'member-0';
 
 const STORE_SETTINGS: Readonly<Record<Store, object>> = {
@@ -21,7 +21,10 @@ const STORE_SETTINGS: Readonly<Record<Store, object>> = {
   kafka: { 'offsets.storage': 'kafka', 'dual.commit.enabled': false },
 };
 
-/** Puts a new topic under steady load, and measures one group after the other. */
+/**
+ * Puts a new topic under steady load, and measures the migration of one group for each offset store (ZooKeeper and
+ * Kafka).
+ */
 export async function measureMigrations(surroundings: Surroundings, rounds: number): Promise<MigrationRuns> {
   const { log } = surroundings;
   await using load = await SteadyLoad.start(surroundings, TOPICS, MIGRATION.partitions, MIGRATION);

@@ -20,7 +20,9 @@ export const DEFAULT_ROUNDS = 4;
 export const MIGRATION = {
   members: 4,
   partitions: 100,
-  /** The producer writes to one slice of the partitions in each interval. */
+  /**
+   * The partitions are split into `slices` sets. In each interval, the producer writes to the partitions of one set.
+   */
   loadIntervalMs: 25,
   slices: 2,
   /** How long delivery delays are measured after a switch has finished, as a baseline for comparison. */

@@ -3,7 +3,7 @@ import type { GroupSilences } from '../rebalance/silences';
 import type { RunFacts } from '../results';
 import type { Direction, Store } from './plan';
 
-/** The figures of one switch, to the coordinator or back. */
+/** The figures of one migration of a group, from ZooKeeper to the coordinator or back. */
 export interface SwitchFigures extends GroupSilences {
   readonly direction: Direction;
   /** The time from the start of the command until it has returned and all partitions deliver again. */

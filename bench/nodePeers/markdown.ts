@@ -44,7 +44,8 @@ export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
 }
 
 /**
- * Says how much faster this package is than the peer, with the peer's tuned or default settings, whichever are faster.
+ * Returns a phrase that says how much faster this package is than another Node client. The comparison uses that
+ * client's tuned or default settings, whichever are faster.
  */
 function leadText({ name, label }: NodePeer, cells: readonly CellResult[]): string[] {
   const clients = [name, `${name}-tuned`] as const;

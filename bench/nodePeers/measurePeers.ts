@@ -12,7 +12,7 @@ import { withMaxRounds } from '../throughput/plan';
 import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
 
 export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
-  /** For each cell, one trial run with each candidate for the tuned settings. */
+  /** The trial runs that find each client's fastest settings. Each candidate is run once on each workload (cell). */
   readonly sweeps: readonly CellResult[];
 }
 
@@ -34,7 +34,7 @@ export async function measurePeers(
     for (const cell of PEER_CELLS.map((whole) => scaled(whole, percent))) {
       log(cell.name);
       const isInstalled = (client: Client): boolean => canRead(client, cell);
-      // This package runs first, to warm up the broker for the first candidate.
+      // Run this package's client first, so that the broker is warm when the first candidate settings are tried.
       const tried = [clientNamed(OURS), ...candidates].filter(isInstalled);
       const sweep = await measureCell(surroundings, scaled(cell, SWEEP_PERCENT), tried, 1);
       const clients = LABELS.map(([name]) => ({

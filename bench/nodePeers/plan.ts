@@ -16,8 +16,8 @@ export interface NodePeer {
 
 const FETCH_BYTES = [64, 256, 1024, 4096].map((kib) => kib * 1024);
 /**
- * The commit interval of kafkajs and @platformatic/kafka. Without one, they commit after each fetch, which penalizes
- * small fetch sizes.
+ * The commit interval for kafkajs and @platformatic/kafka. Without an interval, both clients commit after each fetch,
+ * which penalizes small fetch sizes.
  */
 const COMMIT_MS = 5000;
 
@@ -35,8 +35,8 @@ export const NODE_PEERS: readonly NodePeer[] = [
   {
     name: 'confluent',
     label: 'Confluent (Node)',
-    // By default, this client moves 1.5 s of messages into JavaScript at once, and stops fetching for 1 s when its
-    // queue is full.
+    // The candidates override two defaults of this client: it hands 1.5 s worth of messages from librdkafka to
+    // JavaScript at once, and it stops fetching for 1 s when its queue is full.
     candidates: [64, 256, 1024, 4096].map((messages) => ({
       'js.consumer.max.batch.size': messages,
       'js.consumer.max.cache.size.per.worker.ms': 1,

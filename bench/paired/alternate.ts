@@ -28,7 +28,9 @@ export async function alternate(
   return pairs;
 }
 
-/** Like `alternate`, but for a program of which only the duration is compared. */
+/**
+ * Times a program with the earlier commit and with the working tree. Rounds are ordered and added as in `alternate`.
+ */
 export async function alternateTimes(
   rounds: number | null,
   msOf: (side: Side) => Promise<number>,

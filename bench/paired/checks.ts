@@ -41,8 +41,8 @@ export function timeCheckOf(subject: string, ms: Sides<number>): PairedCheck {
 }
 
 /**
- * Whether the result is statistically clear: either one check fails, or all checks pass, by a margin of more than
- * CLEAR_ERRORS standard errors.
+ * Whether the overall result is statistically clear. A check is clear if its value is more than CLEAR_ERRORS standard
+ * errors away from its limit. The result is clear if any check clearly fails, or if all checks clearly pass.
  */
 export function isClear(checks: readonly PairedCheck[]): boolean {
   const clear = checks.filter(

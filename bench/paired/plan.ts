@@ -5,10 +5,14 @@ import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 export const TOLERANCE = 0.1;
 /** A measured ratio needs no more rounds once it is this many standard errors away from its pass/fail limit. */
 export const CLEAR_ERRORS = 2.5;
-/** The range for the number of rounds. Fewer than the minimum give too poor an estimate of the standard error. */
+/**
+ * The minimum and maximum number of rounds. With fewer than `min` rounds, the standard error cannot be estimated well.
+ */
 export const ROUNDS = { min: 6, max: 30 } as const;
 
-/** The clients that read with this package's public API. */
+/**
+ * The benchmark clients that can be compared with an earlier commit. They all read through this package's public API.
+ */
 export const PAIRED_CLIENTS = CLIENT_NAMES.filter((name) => clientNamed(name).program === 'connector');
 
 export const LOOPS: readonly ClientName[] = [

@@ -16,7 +16,10 @@ const meanOf = (values: readonly number[]): number => sumOf(values) / values.len
 export const valuesOf = (runs: readonly Run[], figure: Figure): number[] =>
   runs.map((run) => (isRed(run) ? NaN : figure(run)));
 
-/** The mean ratio of a figure over the cells, or null if the figure applies to none of them. */
+/**
+ * Returns the ratio now / before of a figure, averaged over the workloads (cells). Returns null if the figure applies
+ * to none of the workloads.
+ */
 export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | null {
   // Speed does not apply to live traffic, where the producer sets the rate.
   const cells = pairs

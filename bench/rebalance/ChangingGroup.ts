@@ -15,10 +15,16 @@ import type { ChangeFigures } from './results';
 import { hasMovesSince, silencesOf, type Silences } from './silences';
 import { zookeeperOf, type Stage } from './stages';
 
-/** How often `#watch` waits for a period in which no partition moves, before it gives up. */
+/**
+ * The maximum number of attempts that `#watch` makes to measure a baseline period in which no partition changes its
+ * owner.
+ */
 const MAX_PERIODS = 5;
 
-/** The names sort in the order in which the members start, so `range` moves the same partitions in every round. */
+/**
+ * Member names sort in the order in which the members start, so that the `range` assignor moves the same partitions in
+ * every round.
+ */
 const memberName = (number: number): string => `member-${String(number).padStart(3, '0')}`;
 
 /** Makes members join and leave a group, and measures how long each rebalance pauses delivery from the partitions. */
@@ -60,7 +66,10 @@ export class ChangingGroup {
     await this.#leave(name);
   }
 
-  /** @param phase - where in the heartbeat interval each change begins, from 0 to 1 */
+  /**
+   * Lets a new member join and then leave, and returns the measurements. `phase` (0 to 1) is the point in the heartbeat
+   * interval at which the join and the leave begin.
+   */
   async joinAndLeave(subscription: Subscription, phase: number): Promise<ChangeFigures[]> {
     const name = memberName(this.#started++);
     const topics = subscription === 'all topics' ? this.#topics : this.#topics.slice(0, 1);
@@ -95,8 +104,8 @@ export class ChangingGroup {
     await change();
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
-      // Measure a baseline ("calm") period after the join or leave. It lasts as long as the join or leave was measured,
-      // because a longer period would tend to have a longer maximum delay.
+      // Measure a baseline ("calm") period after the join or leave. Make it as long as the measurement of the join or
+      // leave, because a longer period would tend to have a longer maximum delay.
       const calmMs = Date.now();
       const toMs = calmMs + (calmMs - fromMs);
       await delay(toMs - calmMs);
@@ -127,8 +136,8 @@ export class ChangingGroup {
   }
 
   /**
-   * Returns ZooKeeper's last transaction id (zxid), as a count of writes. It includes failed writes, such as a claim of
-   * a partition that has an owner.
+   * Returns ZooKeeper's last transaction id (zxid), which serves as a count of writes. The count includes failed
+   * writes, such as an attempt to claim a partition that already has an owner.
    */
   async #writes(): Promise<number> {
     const server = zookeeperOf(this.#cluster)?.zookeeperServers[0];

@@ -49,7 +49,7 @@ export class GroupProcess implements AsyncDisposable {
     this.#process.writeLine(`leave ${member}`);
   }
 
-  /** Waits until the last delivered messages of the partitions meet the condition. */
+  /** Waits until `condition` returns true. It is called with the most recently delivered message of each partition. */
   async until(description: string, condition: (newest: readonly Reading[]) => boolean): Promise<void> {
     await waitFor(() => condition([...this.#newest.values()]), {
       description,
@@ -95,7 +95,10 @@ export class GroupProcess implements AsyncDisposable {
   }
 }
 
-/** The number of partitions whose last message this member has read. */
+/**
+ * Counts the partitions that a member is reading, judging by which member delivered each partition's most recent
+ * message.
+ */
 export function shareOf(name: string, newest: readonly Reading[]): number {
   return newest.filter(({ member }) => member === name).length;
 }

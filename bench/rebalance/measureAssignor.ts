@@ -12,7 +12,10 @@ const MEMBERS = 1000;
 export interface AssignorFigures {
   /** A description of the group, such as "1,000 topics, chain, half are new". */
   readonly shape: string;
-  /** The time that `stickyAssignment` and `withhold` take together. */
+  /**
+   * The time to compute the assignment (`stickyAssignment`) and to hold back the partitions that their current owners
+   * must release first (`withhold`).
+   */
   readonly ms: number;
   /** The longest time between two turns of the event loop. */
   readonly longestBlockMs: number;
@@ -54,7 +57,10 @@ const STARTS: Readonly<
   },
 };
 
-/** Runs the sticky assignor once on each shape of a group with 10,000 partitions and 1,000 members. */
+/**
+ * Times the sticky assignor for a group with 10,000 partitions and 1,000 members. It runs once for each combination of
+ * topic count, subscription pattern and previous ownership.
+ */
 export async function measureAssignor(): Promise<AssignorFigures[]> {
   const figures: AssignorFigures[] = [];
   for (const count of [1, 1000, 10_000]) {
@@ -83,7 +89,10 @@ function idOf(index: number): string {
   return `member-${String(index).padStart(4, '0')}`;
 }
 
-/** Returns `all` members, with the partitions that they own after a rebalance among only the `earlier` ones. */
+/**
+ * Assigns the partitions among only the `earlier` members. Returns `all` members, each owning what that assignment gave
+ * it.
+ */
 async function afterRebalance(
   all: readonly ClaimingMember[],
   earlier: readonly ClaimingMember[],

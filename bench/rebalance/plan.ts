@@ -4,9 +4,9 @@
  */
 export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
 /**
- * The groups with `group.protocol=consumer`, which run on their own broker. Java goes first and warms the broker up. A
- * cold broker does not distort the checks, because the only Java figure that they use depends on the heartbeat
- * interval.
+ * The groups with `group.protocol=consumer`, which run on their own broker. Java goes first and warms the broker up.
+ * The cold broker does not distort the checks. The only Java figure that is checked is the pause of the partitions that
+ * move, and that pause is determined by the heartbeat interval.
  */
 export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
 export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;
@@ -83,9 +83,9 @@ export const REBALANCE_TARGETS = {
     consumer: { bound: 'at most', limit: 1 },
   },
   /**
-   * The limit for a ratio of ZooKeeper writes per moved partition: the figure when the new member reads one topic,
-   * divided by the figure when it reads all topics. If writes grew with the total partition count, the ratio would be
-   * 10.
+   * Checks that ZooKeeper writes grow with the number of moved partitions, not with the total number. The limit applies
+   * to a ratio: the writes per moved partition when the new member reads one topic, divided by the same figure when it
+   * reads all topics. If writes grew with the total partition count, the ratio would be 10.
    */
   writes: { bound: 'at most', limit: 2 },
   assignorMs: { bound: 'at most', limit: 2_900 },

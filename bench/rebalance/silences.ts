@@ -1,6 +1,9 @@
 import { groupBy } from '../../lib/common/groupBy';
 
-/** A message that a member has delivered to its application. Times are of the wall clock, which all processes share. */
+/**
+ * A message that a member has delivered to its application. The times are wall clock times, so they are comparable
+ * between processes.
+ */
 export interface Reading {
   readonly member: string;
   /** The partition, as "TOPIC/PARTITION". */
@@ -20,7 +23,10 @@ export interface Periods {
   readonly toMs: number;
 }
 
-/** The figures of one change of a group. A silence is the time from sending a message to its first delivery. */
+/**
+ * The figures of one membership change, such as a join. A "silence" is the time from sending a message to its first
+ * delivery.
+ */
 export interface Silences {
   /** The longest silence during the change, among the partitions that keep their owner. */
   readonly stayMs: number;
@@ -40,8 +46,8 @@ export interface GroupSilences extends Pick<Silences, 'calmMs' | 'repeated'> {
 }
 
 /**
- * Computes the silences of one change. The readings must begin before the change, so that they show the earlier owners.
- * Throws if messages were skipped.
+ * Computes the delivery delays (silences) of one membership change. `readings` must include messages from before the
+ * change, which show each partition's previous owner. Throws if messages were skipped.
  */
 export function silencesOf(readings: readonly Reading[], { fromMs, calmMs, toMs }: Periods): Silences {
   const partitions = byPartition(readings).map((all) => ({ firsts: firstsOf(all), hasMoved: hasMoved(all) }));

@@ -72,7 +72,10 @@ async function joinOnce(startMember: () => MemberProcess, partitions: number): P
   };
 }
 
-/** Waits until these members have delivered messages of this many partitions, counted from now. */
+/**
+ * Waits until the members together have delivered a message from `partitions` different partitions. Only deliveries
+ * after this call count.
+ */
 async function untilDelivered(
   members: readonly MemberProcess[],
   partitions: number,

@@ -7,7 +7,8 @@ export const JOIN = {
   /** Each partition gets a message this often, so this is also the shortest pause in delivery that can be measured. */
   loadIntervalMs: 10,
   /**
-   * The first member learns of a join from its next heartbeat, so an interval below the default keeps the runs short.
+   * The heartbeat interval is shorter than the default to keep the runs short, because the first member only learns of
+   * a join from its next heartbeat.
    */
   heartbeatMs: 500,
   sessionMs: 10_000,
@@ -43,7 +44,7 @@ export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>
   },
 };
 
-/** The speed comparison of the two kinds of group, whose clients read the same topic. */
+/** Compares the throughput of a coordinator group with that of a ZooKeeper group. Both read the same topic. */
 export const SPEED = {
   title: 'A coordinator group is as fast as a ZooKeeper group',
   clients: ['connector-coordinator', 'connector-batches'],

@@ -15,7 +15,7 @@ export const CLUSTER_KIND = { kafka: '0.10.2.2', latencyMs: 0 } as const;
 export const COMPUTING_STEPS = 30_000;
 
 export interface WorkCell extends Cell {
-  /** The limit for the speed of two threads divided by the speed on the event loop. */
+  /** The minimum speedup: the throughput with two worker threads, divided by the throughput on the event loop. */
   readonly target: Target;
 }
 

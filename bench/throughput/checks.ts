@@ -20,9 +20,12 @@ const FIGURES = {
 
 type Pair = readonly [ours: ClientName, theirs: ClientName];
 
-/** A ratio in one cell: the first client's median of a figure, divided by the second client's. */
+/**
+ * Describes a ratio between two clients on one workload (a cell): the first client's median of `figure`, divided by the
+ * second client's.
+ */
 interface Comparison {
-  /** The name of a cell. */
+  /** The name of the workload (cell) on which the two clients are compared. */
   readonly place: string;
   readonly pair: Pair;
   readonly figure: keyof typeof FIGURES;

@@ -12,7 +12,8 @@ function gateClientsIn(cell: Cell): ClientName[] {
 }
 
 function comparedClientsIn(cell: Cell): ClientName[] {
-  // The part "peers" already compares `batches()` in PEER_CELLS. Doing so here too would publish each figure twice.
+  // The "peers" benchmark already compares `batches()` with other clients on the workloads in PEER_CELLS. Leave those
+  // clients out here, or each figure would be published twice.
   if (cell.name === TOPIC_KIND.name) return [...gateClientsIn(cell), 'connector-await'];
   if (PEER_CELLS.some(({ name }) => name === cell.name)) return [];
   const names: ClientName[] = [...gateClientsIn(cell), ...clientsWithRatioIn(cell), 'franz-go'];

@@ -9,7 +9,10 @@ const PEERS = [
   ['franz-go', 'franz-go (Go)'],
 ] as const;
 
-/** The main results in a few paragraphs. A sentence is left out if the run lacks its cells or clients. */
+/**
+ * Summarizes the main results in a few paragraphs. A sentence is left out if its workloads or clients were not
+ * measured.
+ */
 export function throughputSummary(cells: readonly CellResult[]): string[] {
   const named = (start: string): CellResult[] => cells.filter((cell) => isNamed(cell, start));
   const compressed = named('backlog').filter(({ codec }) => codec !== 'none');
