@@ -18,8 +18,8 @@ export const claimFailedDuringFault = exception((history, member: string, { from
 );
 
 /**
- * Allows a cooperative member not to read a partition that it has claimed, if the schedule has deleted the new owner
- * node. The member has then lost the partition.
+ * Allows a cooperative member not to read a partition that it has just claimed, if the schedule has deleted the owner
+ * znode that the member created for that claim. The member has then lost the partition.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */
 export const claimedNodeDisappeared = exception(

@@ -26,8 +26,8 @@ import { disappearedNode } from './readers';
 export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);
 
 /**
- * Allows a migrating member to commit a migration mark (offset metadata) for a partition that the coordinator has just
- * assigned to it, before the history shows the member as the owner.
+ * Allows a migrating member to commit a migration mark (offset metadata) before the history shows the member as the
+ * partition's owner. The coordinator must have just assigned the partition to that member.
  * Limit of the measurement: the history records a new owner only when that member starts to read the partition.
  */
 export const markBeforeStart = exception((history, commit: Commit, last: Ownership | undefined) => {
@@ -69,9 +69,9 @@ export const finishDeletesOffsets = exception(
 );
 
 /**
- * Allows a member to commit after it has reported the partition as lost, if the commit depends on the ZooKeeper session
- * that the member had given up. Such a commit succeeds only if the session is still alive, and in that case the
- * session's owner znode has kept other members from taking the partition.
+ * Allows a member to commit after it has reported the partition as lost, if the commit is conditional on the member's
+ * old ZooKeeper session. The member has given up on that session, and the commit succeeds only if the session is in
+ * fact still alive. In that case, the session's owner znode has kept other members from taking the partition.
  * See docs/reference/delivery.md#lost-session.
  */
 export const commitThroughLostSession = exception(
@@ -100,9 +100,9 @@ export function lostOwnershipOf(
 }
 
 /**
- * Allows a member to renew (commit again unchanged) the stored offset of a partition that it has claimed but releases
- * before reading, as in a shutdown during a rebalance. The member does own the partition, but the history records an
- * owner only once reading starts.
+ * Applies when a member claims a partition but releases it before reading, as in a shutdown during a rebalance. The
+ * member may then renew the stored offset, that is, commit it again unchanged. The member does own the partition, but
+ * the history records an owner only once reading starts.
  * See "no event has announced" in docs/reference/monitoring.md#rebalance, and
  * docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
@@ -131,28 +131,29 @@ export const commitsOverlap = exception(
 );
 
 /**
- * After a topic was recreated, allows a commit of -1 ("no offset") to follow a commit of 0 or of a position in the old
- * topic. Kafka deletes the offsets together with the topic, and a migrating member then commits -1 to store its
- * migration mark.
+ * After a topic was recreated, allows the stored offset to go back to -1 ("no offset"). The previous commit must have
+ * stored either 0 or a position in the old topic. Kafka deletes the offsets together with the topic, and a migrating
+ * member then commits -1 to store its migration mark.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetWasDeletedWithTopic = exception(
   (history, before: Commit, { partition, sentMs }: Commit) => {
     const rewrite = history.rewriteOf(partition);
-    // `positionIsInOldLog` has turned a position in the old topic into 0.
+    // This also covers a position in the old topic, because `positionIsInOldLog` has replaced such positions with 0.
     return before.offset === 0 && rewrite?.cause === 'recreation' && rewrite.atMs < sentMs;
   },
 );
 
 /**
- * Allows the commit `lower` to take the stored offset back as far as a seek's goal, even though the higher commit
- * `before` was also sent after the seek. `before` must have one of the first two offsets sent after the seek resolved.
- * Those two may predate the seek, which cancels neither the commit in flight nor the commit queued behind it.
+ * Allows the commit `lower` to take the stored offset back as far as a seek's target, even though the higher commit
+ * `before` was also sent after the seek. A seek cancels neither the commit in flight nor the commit queued behind it.
+ * So the first two offsets that are sent after the seek has resolved may still be positions from before the seek. The
+ * offset of `before` must be one of those two.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const commitQueuedBeforeSeek = exception(
   (_history, { commits }: PartitionHistory, seek: Seek, before: Commit, lower: Commit) => {
-    // A waiting commit is sent before the ownership ends, but a migration may copy its offset later.
+    // A queued commit is always sent before the ownership ends. Only a migration's copy of its offset can come later.
     const mayHaveWaited = before.isCopy || before.sentMs <= (seek.ownership?.toMs ?? 0);
     if (!mayHaveWaited || lower.offset < seek.position) return false;
     const later = commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
@@ -161,9 +162,10 @@ export const commitQueuedBeforeSeek = exception(
 );
 
 /**
- * Allows the commit `lower` to lower the stored offset, if the application asked for exactly that offset before a seek,
- * and that call was still pending when the seek resolved. A member normally ignores a lower offset, but not after a
- * seek. The commit must still not overwrite an offset that the application asked for after the seek.
+ * Allows the commit `lower` to lower the stored offset, if the application called `commitOffsets` with exactly that
+ * offset before a seek, and the call was still pending when the seek resolved. A member normally ignores a request to
+ * commit a lower offset, but obeys it after a seek. `lower` must still not overwrite an offset that the application
+ * asked for after the seek.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: Commit, lower: Commit) => {
@@ -178,8 +180,9 @@ export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: 
 });
 
 /**
- * Allows the automatic commit `lower` to take the stored offset even below a seek's goal, if it directly follows a
- * commit that was in flight during the seek. `lower` may have been queued with a position from before the seek.
+ * Allows the automatic commit `lower` to take the stored offset back even further than a seek's target. `lower` must
+ * directly follow a commit that was in flight during the seek. It may then have been queued behind that commit, with a
+ * position from before the seek.
  * See "one that is waiting behind it" in docs/reference/offsets.md#overlapping-commits.
  */
 export const automaticCommitWaitedForSeek = exception(
@@ -191,8 +194,8 @@ export const automaticCommitWaitedForSeek = exception(
 );
 
 /**
- * After a seek in either direction, allows a commit to lower the offset even below the seek's goal, if the application
- * has asked for exactly that offset.
+ * After a seek in either direction, allows a commit to take the stored offset back even further than the seek's target,
+ * if the application has asked to commit exactly that offset.
  * See "even with a lower offset" in docs/reference/offsets.md#overlapping-commits.
  */
 export const applicationLowersOffsetAfterSeek = exception((history, lower: Commit) =>
@@ -200,8 +203,9 @@ export const applicationLowersOffsetAfterSeek = exception((history, lower: Commi
 );
 
 /**
- * After a seek back, allows a commit to pass messages that are due to be processed again, if all of them had already
- * been processed or skipped once. The rule "seeks take effect" still checks the owner's final offset.
+ * After a backward seek, allows a member to commit an offset beyond messages that it has yet to process again. All of
+ * those messages must already have been processed or skipped once. The rule "seeks take effect" still checks the
+ * owner's final offset.
  * Limit of the measurement: the history does not show whether a member chose the offset of a commit before the seek.
  */
 export const messagesWereProcessedBeforeSeek = exception(

@@ -37,8 +37,8 @@ export const renewalFailsDuringFault = exception((history, { member }: Ownership
 );
 
 /**
- * With manual commits, allows an offset to go without a renewal for 15 minutes while its partition delivers messages.
- * The application may be committing them through another client.
+ * With manual commits, allows a member to postpone the renewal of an offset for 15 minutes while the partition delivers
+ * messages. The application may be committing those messages through another client.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsWhileMessagesArrive = exception(
@@ -48,9 +48,9 @@ export const renewalWaitsWhileMessagesArrive = exception(
 );
 
 /**
- * With manual commits on Kafka 1.1, allows an offset to go without a renewal for 15 minutes if the member has delivered
- * messages that are not committed yet. The application may be committing them in an open transaction, and Kafka 1.1
- * does not report such pending commits.
+ * With manual commits on Kafka 1.1, allows a member to postpone the renewal of an offset for 15 minutes if it has
+ * delivered messages that are not committed yet. The application may be committing them in an open transaction, and
+ * Kafka 1.1 does not report such pending commits.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsAfterUncommittedMessages = exception(
@@ -61,8 +61,8 @@ export const renewalWaitsAfterUncommittedMessages = exception(
 );
 
 /**
- * With manual commits and `group.membership=none`, allows an offset to go without a renewal for 15 minutes, as long as
- * the member has not committed anything. Such a member may only be inspecting another group's messages.
+ * With manual commits and `group.membership=none`, allows a member to postpone the renewal of an offset for 15 minutes,
+ * as long as the member has not committed anything. Such a member might just be inspecting another group's messages.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsWithoutGroup = exception(
@@ -106,7 +106,7 @@ export const offsetsHaveExpired = exception(
       .all('offset expired')
       .find(({ partition }) => topicOf(partition) === topicOf(name));
     if (expired === undefined || rule === 'in order') return false;
-    // An owner without an offset has position -1, or 0 if it takes the partition for a new one.
+    // An owner that finds no stored offset has position -1, or 0 if it believes that the partition is newly added.
     return ownerships.some(
       ({ fromMs, position }) => fromMs > expired.atMs && fromMs <= atMs && position <= 0,
     );

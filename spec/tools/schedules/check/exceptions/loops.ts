@@ -12,8 +12,9 @@ export const unorderedLoopOverlapsCalls = exception(
 );
 
 /**
- * With `order: 'none'`, allows a message to start before an earlier message that is still being decoded, or that a
- * handler using `markProcessed` has left unmarked for a later call. `order: 'none'` guarantees no order.
+ * With `order: 'none'`, which guarantees no order, allows a message to start before an earlier message in two cases.
+ * Either the earlier message is still being decoded, or a handler that uses `markProcessed` has left the earlier
+ * message unmarked, so that a later call gets it again.
  * See docs/guide/processing.md#process-several-messages-at-once.
  */
 export const unorderedLoopStartsOutOfOrder = exception((history, member: string) => {
@@ -22,8 +23,8 @@ export const unorderedLoopStartsOutOfOrder = exception((history, member: string)
 });
 
 /**
- * In a scene (a scripted scenario without random faults), allows a lower offset to be delivered after a higher one once
- * a topic was deleted, because the recreated topic starts again at 0. Progress.ts still checks each delivered offset.
+ * In a scene (a scripted scenario without random faults), allows delivered offsets to go back after a topic was
+ * deleted, because the recreated topic starts again at 0. Progress.ts still checks each delivered offset.
  * See docs/reference/delivery.md#recreated-topic.
  */
 export const sceneRecreatesTopic = exception((scene, { atMs }: Delivery) =>
@@ -53,8 +54,8 @@ export const deliveryAtMomentOfPause = exception(
 );
 
 /**
- * Allows a paused partition to deliver once its topic was removed and added again. The earlier pause then no longer
- * applies.
+ * Allows a paused partition to deliver messages after the application has removed the topic's streams and added them
+ * again. The pause ends with the removed streams.
  * See docs/reference/streams.md#add-and-remove-topics.
  */
 export const pauseEndsWithItsStreams = exception(
@@ -62,8 +63,8 @@ export const pauseEndsWithItsStreams = exception(
 );
 
 /**
- * Skips the rule "until holds" for a loop whose topic was being removed while the loop ran. The removal ends the loop
- * early. If the topic is added again, the new stream also has the same name as the old stream.
+ * Skips the rule "until holds" for a loop if the application removed the topic's streams while the loop ran. The
+ * removal ends the loop early. Also, if the topic is added again, the new stream has the same name as the old stream.
  * See docs/reference/streams.md#add-and-remove-topics.
  */
 export const removalEndsLoop = exception(
@@ -94,8 +95,8 @@ export const untilDeliversRemovedMessages = exception(
 );
 
 /**
- * Allows a loop with `until` to end early in a log that was truncated or recreated before the loop ended. The log then
- * ends earlier, or the partition has moved back.
+ * Allows a loop with `until` to stop before its end offset, if the partition's log was truncated or recreated before
+ * the loop stopped. The log may then no longer reach that offset, or the member's position may have moved back.
  * See "or earlier if its log ends" in docs/reference/offsets.md#stop-at-given-offsets.
  */
 export const rewriteMovesEnd = exception(

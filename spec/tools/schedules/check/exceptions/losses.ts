@@ -6,8 +6,8 @@ import { exception } from '../Exception';
 import type { Delivery, Seek } from '../PartitionHistory';
 
 /**
- * Allows messages to stay unprocessed if no running member subscribed to their topic when the group was checked for the
- * last time. The topic's earlier readers have left the group, or have removed their streams for it.
+ * Allows messages to stay unprocessed if no running member was subscribed to their topic at the run's final check of
+ * the group. The members that read the topic earlier have left the group, or have removed their streams for the topic.
  * See docs/reference/streams.md#add-and-remove-topics.
  */
 export const topicHasNoSubscriber = exception(
@@ -15,8 +15,8 @@ export const topicHasNoSubscriber = exception(
 );
 
 /**
- * Allows messages to stay unprocessed if they come after the last probe, which is the test message that the final check
- * of the group writes to each partition.
+ * Allows messages to stay unprocessed if they come after the last probe in their partition. A probe is a test message
+ * that is written to each partition during the run's final check of the group.
  * Limit of the measurement: the run ends without waiting for messages after the probe.
  */
 export const writtenAfterLastSurvey = exception(
@@ -24,9 +24,9 @@ export const writtenAfterLastSurvey = exception(
 );
 
 /**
- * When a member seeks forward, counts every message from its oldest unfinished message up to the seek's goal as skipped
- * rather than lost. The unfinished work may even date from before a rebalance. After a seek, the loop ignores the
- * results of such work.
+ * When a member seeks forward, counts every message from its oldest unfinished message up to the seek's target as
+ * skipped rather than lost. This holds even if the work on that message began before a rebalance. After a seek, the
+ * member ignores the results of work that was still in progress.
  * See docs/reference/streams.md#concurrent-processing.
  */
 export const seekPassesWorkInProgress = exception(

@@ -9,8 +9,8 @@ import { hadFaultOrStall } from './measurement';
 import { disappearedNode, mayNotKnowOfLoss, WATCH_DELAY_MS } from './readers';
 
 /**
- * Whether this owner need not have committed its position when its ownership ended. The next owner may then repeat the
- * messages since the last commit, miss a seek, or find no offset.
+ * Whether this owner is excused from committing its position at the end of its ownership. The next owner may then
+ * repeat the messages since the last commit, miss a seek, or find no offset.
  */
 export function maySkipLastCommit(history: History, owner: Ownership): boolean {
   return (
@@ -116,9 +116,9 @@ export const formerOwnerDeletedNewNode = exception((history, { partition, end, t
 const HEARTBEAT_MS = 5_000;
 
 /**
- * Allows a member to lose its partitions if it gets no assignment for about `max.poll.interval.ms` after a JoinGroup
- * (on Kafka 0.9, for a session timeout). By then the coordinator removes the members that have not joined. The member
- * cannot tell whether its JoinGroup arrived, so it must assume that it was removed.
+ * Allows a member to lose its partitions if it gets no assignment for about `max.poll.interval.ms` after a JoinGroup.
+ * On Kafka 0.9, the limit is at most one session timeout. After that time, the coordinator removes the members that
+ * have not joined. The member cannot tell whether its JoinGroup arrived, so it must assume that it was removed.
  * See "If a rebalance outlasts" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const rebalanceOutlastedItsTimeout = exception((history, { member, side, end, toMs }: Ownership) => {
@@ -131,15 +131,15 @@ export const rebalanceOutlastedItsTimeout = exception((history, { member, side, 
   const assignedMs =
     history.of(member, 'assignment').findLast((one) => one.atMs < toMs - inFlightMs)?.atMs ?? 0;
   const join = history.of(member, 'join request').find((one) => one.sentMs > assignedMs);
-  // The member counts from its last successful heartbeat, because the rebalance may have begun right after that.
+  // The member's timeout runs from its last successful heartbeat, because the rebalance may have begun right then.
   return join !== undefined && join.sentMs < toMs - limitMs + Math.min(HEARTBEAT_MS, limitMs / 2);
 });
 
 /**
  * On Kafka 1.1 and older, allows a member to lose its partitions while it waits for the group leader's assignment,
- * because these brokers renew no session between JoinGroup and SyncGroup. The wait must have lasted a third of a
- * session timeout. Some member must also have had a fault during that rebalance, or up to one session timeout earlier.
- * Any member counts, because the history does not show which one is the leader.
+ * because these brokers renew no session between JoinGroup and SyncGroup. The wait must have lasted at least a third of
+ * a session timeout. Some member must also have had a fault during that rebalance, or up to one session timeout
+ * earlier. A fault of any member counts, because the history does not show which member is the leader.
  * See "the group leader crashes" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const leaderDidNotAssign = exception((history, { member, side, end, toMs }: Ownership) => {
@@ -158,8 +158,9 @@ export const leaderDidNotAssign = exception((history, { member, side, end, toMs 
 
 /**
  * Allows a member with the classic protocol to lose its partitions, or to fail its final commit, because of
- * ILLEGAL_GENERATION in a group that also had members with Kafka 4's protocol. When the last such member leaves, the
- * coordinator makes the group epoch the new generation, and the classic member may still have an older generation.
+ * ILLEGAL_GENERATION. The group must also have had members with Kafka 4's protocol. When the last of those members
+ * leaves, the coordinator makes the group epoch the new generation, and the classic member may still have an older
+ * generation.
  * See "When the group converts back" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackToClassic = exception(

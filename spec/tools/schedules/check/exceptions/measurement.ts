@@ -6,7 +6,8 @@ import { exception, tolerance } from '../Exception';
 import { TRANSIT_MS, type History, type Period, type Rules } from '../History';
 
 /**
- * On real servers, adds 30 s to time limits, and to the margin with which times from different processes are compared.
+ * On real servers, adds 30 s to each time limit. Also allows 30 s of extra error when the checker compares times from
+ * different processes.
  * Limit of the measurement: a busy machine can delay both a real process and the history entries that the process
  * sends.
  */
@@ -21,8 +22,8 @@ export const realServerSlackMs = tolerance(({ rules }) => rules.slackMs);
 export const transitMs = tolerance(() => TRANSIT_MS);
 
 /**
- * Allows the offset that a member looks up for a timestamp, or for the end of a log, to be off by the messages that
- * were written within 1 ms.
+ * Allows an error of 1 ms when a member looks up the offset for a timestamp, or the end offset of a log. The result may
+ * include or omit the messages that were written within that millisecond.
  * Limit of the measurement: timestamps have whole milliseconds, while the history has fractions.
  */
 export const timestampRoundingMs = tolerance(() => 1);

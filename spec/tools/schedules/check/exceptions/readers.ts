@@ -8,8 +8,8 @@ import type { Delivery, MemberPartition, PartitionHistory } from '../PartitionHi
 
 /**
  * Whether the member may have lost the partition by `atMs` without any way of knowing. Until the member finds out, it
- * may deliver messages, commit and read offsets at the same time as the next owner. It also need not make a final
- * commit, because its commits may be refused.
+ * may deliver messages, commit, and look up stored offsets while the next owner does the same. It also need not make a
+ * final commit, because its commits may be refused.
  */
 export function mayNotKnowOfLoss(history: History, at: MemberPartition, atMs: number): boolean {
   return (
@@ -69,8 +69,8 @@ export const ownerNodeHasJustDisappeared = exception((history, at: MemberPartiti
 });
 
 /**
- * Extends `ownerNodeHasJustDisappeared` by one session timeout if the member had a fault. While it is disconnected from
- * ZooKeeper, it cannot notice the deletion.
+ * If a fault cut the member off from ZooKeeper, allows it to act as the owner for one session timeout longer than
+ * `ownerNodeHasJustDisappeared` does. A disconnected member cannot notice that its owner znode was deleted.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */
 export const ownerNodeDisappearedDuringFault = exception((history, at: MemberPartition, atMs: number) => {
@@ -131,10 +131,11 @@ export const groupConvertedDuringRelease = exception(
 );
 
 /**
- * Allows a member with the classic protocol to act as the owner for up to one session timeout after two conversions of
- * the group: back to the classic protocol, and then to Kafka 4's protocol again, both since the member's last
- * assignment. The first conversion records the member's target assignment as if the member had received it. The second
- * conversion assumes that the member owns no other partitions.
+ * Allows a member with the classic protocol to act as the owner for up to one session timeout after the coordinator has
+ * converted the group twice: back to the classic protocol, and then to Kafka 4's protocol again. Both conversions must
+ * have happened since the member's last assignment. In the first conversion, the coordinator records the member's
+ * target assignment as if the member had received it. In the second, the coordinator assumes that the member owns only
+ * the partitions of that assignment.
  * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackAndForth = exception((history, { member }: MemberPartition, atMs: number) => {
@@ -146,9 +147,9 @@ export const groupConvertedBackAndForth = exception((history, { member }: Member
 });
 
 /**
- * Allows a classic member to act as the owner for one session timeout after its topic was recreated, if the group was
- * converted to Kafka 4's protocol since its last join. The coordinator assigns the new topic's partitions at once, and
- * the member learns of the conversion only when it joins again.
+ * Allows a member with the classic protocol to act as the owner for one session timeout after the topic was recreated,
+ * if the group was converted to Kafka 4's protocol since the member last joined. The coordinator assigns the new
+ * topic's partitions at once, and the member learns of the conversion only when it joins again.
  * See "Do not delete and recreate" in docs/reference/groups.md#switch-a-running-group.
  */
 export const topicRecreatedDuringConversion = exception(
@@ -163,12 +164,12 @@ export const topicRecreatedDuringConversion = exception(
     const join = history.of(member, 'join request').findLast((one) => one.atMs < rewrite.atMs);
     const conversion = history.all('heartbeat').findLast((one) => one.epoch === 0 && one.atMs < rewrite.atMs);
     if (join === undefined || conversion === undefined || conversion.atMs < join.atMs) return false;
-    // An earlier heartbeat would mean that the group may have been converted before the member joined.
+    // If a heartbeat of Kafka 4's protocol preceded the join, the group may already have been converted by then.
     return !history.all('heartbeat').some((one) => one.epoch > 0 && one.atMs < join.atMs);
   },
 );
 
-/** How long a real process may go on after the schedule has begun to suspend it. */
+/** How long a real process may keep running after the schedule has begun to suspend it. */
 const SUSPEND_MS = 100;
 /** How long a busy machine may take to run a process that has been resumed. */
 const RESUME_MS = 2_000;

@@ -70,8 +70,8 @@ export const commitFailsDuringFault = exception((history, call: Call) => {
 });
 
 /**
- * Allows a seek that must ask a broker for its offset to reject, up to one session timeout after a fault of the member
- * or a server.
+ * Allows a seek to reject if it has to ask a broker for the target offset, and the member or a server had a fault
+ * during the call or up to one session timeout earlier.
  * See "The servers are unreachable" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const seekFailsDuringFault = exception(
@@ -83,8 +83,8 @@ export const seekFailsDuringFault = exception(
 const LEADER_CHANGES: readonly Fault['kind'][] = ['move leaders', 'add partitions', 'add topic'];
 
 /**
- * Allows a seek that must ask a broker for its offset to reject, up to one session timeout after leaders have moved or
- * partitions were created. A partition then has no known leader for a while.
+ * Allows a seek to reject if it has to ask a broker for the target offset, and leaders moved or partitions were created
+ * during the call or up to one session timeout earlier. A partition then has no known leader for a while.
  * See docs/reference/errors.md#a-broker-stays-unreachable.
  */
 export const seekFailsWithoutLeader = exception(
@@ -131,8 +131,9 @@ export const slowMemberCannotWait = exception((history, former: readonly Ownersh
 );
 
 /**
- * Allows a call that is waiting for partitions to reject once rebalances have kept failing for the drain timeout plus
- * the commit timeout. That time counts from the member's first failure since its last successful rebalance.
+ * Allows a call that is waiting for partitions to reject if the member's rebalances keep failing. They must have been
+ * failing for the drain timeout plus the commit timeout, counted from the first failure after the member's last
+ * successful rebalance.
  * See "The rebalance keeps failing" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {

@@ -37,8 +37,8 @@ export const releaseForRemoval = exception((history, { member, partition, toMs }
 });
 
 /**
- * Allows a member to release a partition up to one session timeout after its topic was deleted. A filter no longer
- * selects the topic, and the group's leader no longer assigns it.
+ * Allows a member to release a partition up to one session timeout after its topic was deleted. Topic filters stop
+ * selecting a deleted topic, and the group's leader stops assigning its partitions.
  * See docs/reference/delivery.md#recreated-topic.
  */
 export const releaseOfDeletedTopic = exception(
@@ -46,7 +46,10 @@ export const releaseOfDeletedTopic = exception(
     history.deletionOf(member, partition, { fromMs: toMs - history.rules.sessionMs, toMs }) !== undefined,
 );
 
-/** The migration phases in which a member consumes through the ZooKeeper group, and through the coordinator's group. */
+/**
+ * For each kind of group (ZooKeeper or coordinator), lists the migration phases in which a member consumes as part of
+ * that group.
+ */
 const READING: Readonly<Record<Side, readonly MigrationPhase[]>> = {
   zookeeper: ['zookeeper', 'joining', 'leaving'],
   coordinator: ['coordinator', 'finished'],
@@ -70,8 +73,8 @@ function attemptStrictlyBefore(history: History, member: string, atMs: number): 
 }
 
 /**
- * Allows a member to release a partition that it has not read yet, if `beforeStartingFetchers` has thrown. The
- * partitions that were passed to the listener wait for the next attempt.
+ * Allows a member to release a partition that it has not read yet, if the rebalance listener's `beforeStartingFetchers`
+ * has thrown. The partitions that were passed to that method stay unread until the next rebalance attempt.
  * See docs/reference/groups.md#a-listener-that-is-slow-or-throws.
  */
 export const releaseAfterFailedListener = exception(
@@ -94,9 +97,9 @@ export const releaseAfterFailedListener = exception(
 export const releaseBySlowStream = exception(hadSlowStream);
 
 /**
- * Allows a member to release a partition in order to return it to the stream that gave it up for exceeding
- * `max.poll.interval.ms`. There is no time limit, because moving the partition to the member's other stream may itself
- * have taken a long time.
+ * Allows a member to release a partition in order to return it to a slow stream. That stream gave up the partition when
+ * it exceeded `max.poll.interval.ms`, and another stream of the same member took over. The return may happen any time
+ * later, because the takeover may itself have taken a long time.
  * See docs/reference/groups.md#slow-messages.
  */
 export const returnToSlowStream = exception(
@@ -108,14 +111,15 @@ export const returnToSlowStream = exception(
 );
 
 /**
- * The longest time that decoding a message takes. Decoding counts towards `max.poll.interval.ms`, but happens before
- * the history records the delivery.
+ * A stream can exceed `max.poll.interval.ms` this much sooner than the history suggests. This is the longest time that
+ * decoding a message takes. Decoding counts towards that limit, but happens before the history records the delivery.
  */
 const DECODING_MS = 200;
 
 /**
  * Whether a slow stream can explain why `owner` stopped reading. That is so if the member spent longer than
- * `max.poll.interval.ms` on a message, and that work was still running or had ended within the last session timeout.
+ * `max.poll.interval.ms` on a message, and either was still processing it when it stopped reading or had finished less
+ * than one session timeout earlier.
  */
 export function hadSlowStream(history: History, owner: Ownership): boolean {
   const { maxPollMs, sessionMs } = history.rules;

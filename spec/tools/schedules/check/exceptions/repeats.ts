@@ -47,7 +47,8 @@ export function mayRepeatAfterRelease(
 export const lossDoesNotWaitForWork = exception((_history, { end }: Ownership) => end === 'lost');
 
 /**
- * Allows repeats from the first message that was unfinished at the drain timeout, if the release has waited that long.
+ * Allows repeats if the owner waited for its work in progress until the drain timeout, and then released the partition.
+ * The repeats may start at the first message that was unfinished at the timeout.
  * See "Your code is still busy" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const workOutlastsDrainTimeout = exception(
@@ -67,8 +68,9 @@ export const workOutlastsDrainTimeout = exception(
 export const earlyTimerMs = tolerance(({ rules }) => (rules.slackMs > 0 ? 5 : 0));
 
 /**
- * Allows repeats from the first message that was unfinished when the owner began to release the partition, if the work
- * on some message failed and never succeeded. Once a release has begun, failed messages are no longer retried.
+ * Allows repeats after a release if the owner's work on some message failed and never succeeded. Once a release has
+ * begun, failed messages are no longer retried. The repeats may start at the first message that was unfinished when the
+ * release began.
  * See "A call of `forEach` fails" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const releaseCancelsRetry = exception(
@@ -84,9 +86,9 @@ export const releaseCancelsRetry = exception(
 );
 
 /**
- * Allows repeats from the first message that was unfinished when the owner began to release the partition, if the
- * application had ended the stream's loop. The message at which the application left the loop does not count as
- * processed. Without a loop, nothing processes the messages that later ones have overtaken, either.
+ * Allows repeats after a release if the application had ended the stream's loop. The message at which the application
+ * left the loop does not count as processed. Also, if later messages have overtaken a waiting message, no loop is left
+ * to process that message. The repeats may start at the first message that was unfinished when the release began.
  * See docs/reference/delivery.md#leaving-the-loop and docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const releaseWithoutLoop = exception((history, owner: Ownership) =>
@@ -94,9 +96,9 @@ export const releaseWithoutLoop = exception((history, owner: Ownership) =>
 );
 
 /**
- * With `order: 'key'` or `'none'`, allows repeats from the first message that was unfinished when the owner began to
- * release a paused partition. A message that later messages have overtaken cannot start during the pause, so the later
- * messages cannot be committed.
+ * With `order: 'key'` or `'none'`, allows repeats after the release of a paused partition. If later messages have
+ * overtaken a waiting message, that message cannot start during the pause, so the later messages cannot be committed.
+ * The repeats may start at the first message that was unfinished when the release began.
  * See docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const releaseDuringPause = exception(
@@ -111,9 +113,10 @@ function isDuringRelease(history: History, owner: Ownership, cause: TimeWithoutD
 }
 
 /**
- * With `order: 'none'` and `markProcessed`, allows repeats from the first message that was unfinished when the owner
- * began to release the partition, if the owner had finished a later message. Later batches can overtake the unmarked
- * rest of a batch, and that rest is not delivered again during a release.
+ * With `order: 'none'` and `markProcessed`, allows repeats after a release if the owner had finished a message that
+ * comes after an unfinished message. When a handler marks only part of a batch, later batches can overtake the unmarked
+ * messages, and those messages are not delivered again during a release. The repeats may start at the first message
+ * that was unfinished when the release began.
  * See docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const partlyMarkedBatchIsOvertaken = exception(
@@ -128,9 +131,9 @@ export const partlyMarkedBatchIsOvertaken = exception(
 );
 
 /**
- * Allows repeats from a message that was finished out of order by a loop that was then aborted or rejected, unless the
- * stream's next loop has reached a later message. The position to commit moves past such a message only once the next
- * loop has passed it.
+ * Applies when a loop finished a message ahead of earlier messages, and was then aborted or rejected. Allows repeats
+ * from that message on, unless the stream's next loop has reached a later message. The position to commit moves past
+ * such a message only once the next loop has passed it.
  * See "an aborted loop" in docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const earlierLoopFinishedAhead = exception(
@@ -163,8 +166,9 @@ export const formerOwnerStillDelivers = exception(
 );
 
 /**
- * If an owner is excused from its final commit, allows repeats from the offset of any commit sent since the last
- * confirmed commit. After a seek, such an offset can be lower than the confirmed offset.
+ * Applies when there was a seek, and the previous owner is excused from its final commit. Repeats may then start at the
+ * offset of any commit that was sent since the last confirmed commit and was not refused. Because of the seek, such an
+ * offset can be lower than the confirmed offset.
  * Limit of the measurement: an unconfirmed commit may have been stored without a response, or after the partition was
  * lost.
  */
@@ -181,8 +185,9 @@ export const commitAfterSeekMayBeLower = exception(
 );
 
 /**
- * Allows a member that gets a partition straight back to repeat interrupted messages below the stored offset, after a
- * seek back that was not committed. Such a member continues at its own position instead of at the stored offset.
+ * Applies when a member seeks back, releases the partition without committing the seek, and gets the partition straight
+ * back. The member may then repeat the messages that the release interrupted, even below the stored offset, because it
+ * continues at its own position instead of at the stored offset.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const sameMemberResumesAfterSeek = exception(
@@ -191,8 +196,9 @@ export const sameMemberResumesAfterSeek = exception(
 );
 
 /**
- * Allows a member that releases a partition and gets it straight back to repeat messages from the offset of a seek that
- * was rejected in between with `NOT_OWNED`. The application may have wanted to retry the message at that offset.
+ * Applies when a member releases a partition and gets it straight back, and a seek was rejected with `NOT_OWNED` in
+ * between. The member may then repeat messages from that seek's offset on, because the application may have wanted to
+ * retry the message at that offset.
  * See "the refused seek" in docs/reference/offsets.md#start-at-another-position.
  * Limit of the measurement: a refused seek to `'earliest'` has no effect, but counts here, because it is recorded as a
  * seek to offset 0.
@@ -203,9 +209,10 @@ export const sameMemberReturnsToRefusedSeek = exception(
 );
 
 /**
- * If the member of `owner` got the partition straight back, returns the lowest offset of its seeks that were rejected
- * with `NOT_OWNED` in between. Otherwise, or without such a seek, returns Infinity. A seek to `'earliest'` counts as
- * offset 0, because the history records both alike.
+ * Returns the lowest target offset of the seeks that were rejected with `NOT_OWNED` after the member had released the
+ * partition, and before it got the partition straight back as `owner`. Returns Infinity if there was no such seek, or
+ * if the same member was not the previous owner. A seek to `'earliest'` counts as offset 0, because the history records
+ * both alike.
  */
 export function refusedSeekBefore(
   history: History,

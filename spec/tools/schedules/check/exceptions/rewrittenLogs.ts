@@ -57,9 +57,10 @@ export const positionIsInOldLog = exception((_history, log: RewrittenLog, positi
 );
 
 /**
- * If an owner started before a truncation or recreation, at a position beyond the offset at which the log was later
- * cut, treats the owner as having started at that offset. Unlike `positionIsInOldLog`, this also covers a start ahead
- * of the processed messages: a member that gets a partition straight back continues after its messages in progress.
+ * Applies when an owner started before a truncation or recreation, and the log was then cut below the owner's start
+ * position. The checker treats the owner as having started at the offset of the cut. Unlike `positionIsInOldLog`, this
+ * also covers a start position beyond the processed messages. Such a position occurs when a member gets a partition
+ * straight back, and continues after the messages that it is still processing.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const ownerStartedInOldLog = exception(
@@ -78,7 +79,7 @@ export const renewalKeepsTruncatedOffset = exception(
     const { member, partition, store, offset, sentMs } = commit;
     if (history.rules.commits !== 'manual' || rewrite.cause !== 'election') return false;
     if (store !== 'kafka' || before.offset !== offset) return false;
-    // If the application has asked for this offset since the truncation, the commit is no renewal.
+    // If the application has asked for this offset since the truncation, the commit is not a renewal.
     return !history
       .of(member, 'call')
       .some(
@@ -102,8 +103,8 @@ export const truncationWithoutLeaderEpochs = exception(
 
 /**
  * Allows skips and repeats after a truncation, if an owner may have started at an offset from ZooKeeper that points
- * into the removed messages. Offsets in ZooKeeper have no leader epoch, so the owner can detect truncations only from
- * its first fetched message on.
+ * into the removed messages. Offsets in ZooKeeper have no leader epoch, so the owner cannot detect a truncation that
+ * happened before it fetched its first message.
  * See docs/reference/delivery.md#when-a-truncation-goes-undetected.
  */
 export const truncatedOffsetFromZookeeper = exception(
@@ -142,7 +143,10 @@ export const fetchPrecedesNewsOfRecreation = exception(
   },
 );
 
-/** How long a member trusts its last check of a topic's id, plus the time that a commit takes to reach the proxy. */
+/**
+ * For this long after a topic is recreated, a member may still commit an offset of the deleted topic. The member trusts
+ * its last check of the topic's id for 1 s, and the commit gets another 100 ms to reach the test proxy.
+ */
 const CONFIRMATION_MS = 1_100;
 /**
  * The faults that can delay a commit after the member has checked the topic's id, or make that check return the old id.
@@ -150,9 +154,9 @@ const CONFIRMATION_MS = 1_100;
 const DELAYS: readonly Fault['kind'][] = ['stall', 'slow', 'silence', 'isolate broker'];
 
 /**
- * Allows an offset of a deleted topic to be committed to the recreated topic, and allows the resulting skips and
+ * Allows a member to commit an offset of a deleted topic to the recreated topic, and allows the resulting skips and
  * repeats. The commit must have been sent within 1.1 s of the recreation, or after a fault that delays requests or
- * isolates a broker. A commit carries no topic id, so the member has to rely on its last check of the topic.
+ * isolates a broker. A commit carries no topic id, so the member has to rely on its last check of the topic's id.
  * See "just before a commit" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const commitRacesWithRecreation = exception((history, log: RewrittenLog) => {
@@ -170,8 +174,9 @@ export const commitRacesWithRecreation = exception((history, log: RewrittenLog) 
 
 /**
  * Allows skips and repeats after a topic was recreated, if an owner started at an offset of the old topic and could not
- * tell that the offset was stale. That happens in two cases. Kafka before 0.10.2 keeps the offsets of a deleted topic.
- * With KRaft brokers, offsets in ZooKeeper cannot be compared with the topic's znode, because there is none.
+ * tell that the offset was stale. That happens in two cases. First, Kafka before 0.10.2 keeps the offsets of a deleted
+ * topic. Second, a member recognises a stale offset in ZooKeeper by comparing it with the topic's znode, and KRaft
+ * brokers create no such znode.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) => {
@@ -199,9 +204,10 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
 });
 
 /**
- * Allows repeats, and a lower stored offset, once a member has taken over a partition of a recreated topic and notices
- * the recreation only then. The member must have subscribed to the old topic. It finds a valid offset of the new topic,
- * but offsets carry no topic id, so the member must assume that the offset belongs to the old topic.
+ * Allows repeats, and a lower stored offset, if a member notices that a topic was recreated only after it has taken
+ * over one of the topic's partitions. The member must have subscribed to the old topic. The stored offset that it finds
+ * is valid for the new topic. But offsets carry no topic id, so the member must assume that the offset belongs to the
+ * old topic.
  * See "before it has noticed" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerNoticesRecreationLate = exception(
@@ -228,8 +234,8 @@ export const newOwnerNoticesRecreationLate = exception(
 );
 
 /**
- * After a truncation, allows `auto.offset.reset` to skip messages, unless it is set to `smallest`. A member falls back
- * on that setting if the truncation leaves its position beyond the end of the log.
+ * After a truncation, allows a member to skip messages by applying `auto.offset.reset`, unless that setting is
+ * `smallest`. A member falls back on the setting if the truncation leaves its position beyond the end of the log.
  * See docs/reference/delivery.md#when-a-truncation-goes-undetected.
  */
 export const resetAfterTruncation = exception(
@@ -254,7 +260,10 @@ export const newOwnerMissesRecreation = exception(
   },
 );
 
-/** Of the releases that schedules use, 3.9 is the first with leader epochs in fetches and with topic ids. */
+/**
+ * Whether the brokers support topic ids, and leader epochs in fetches. Of the Kafka releases that schedules use, 3.9 is
+ * the first to support them.
+ */
 function hasEpochsAndTopicIds({ kafka }: Rules): boolean {
   return isSince(kafka, '3.9');
 }

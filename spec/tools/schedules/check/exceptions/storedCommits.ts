@@ -146,7 +146,7 @@ export const commitOfLostMessages = exception(
     const rewrite = history.rewriteOf(name);
     if (rewrite === undefined || position < rewrite.endOffset) return false;
     const last = history.all('produced').findLast((one) => one.atMs < rewrite.atMs && one.partition === name);
-    // The start of the fault counts, because a topic may be deleted long before it is created again.
+    // Check only that the fault has begun, because a topic may be deleted long before it is created again.
     const hasBegun = history
       .faultsOf(call.member, { fromMs: 0, toMs: call.endMs })
       .some((fault) => 'refill' in fault && fault.topic === topicOf(name));
@@ -173,9 +173,9 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
 
 /**
  * Without automatic commits, allows a member to commit an offset that the application has not asked for, if the member
- * has reason to believe that this offset is already stored. That requires an earlier commit of the offset that was not
- * refused, and that neither this member nor an earlier owner has overwritten. A member commits the stored offset again
- * to keep Kafka from expiring it, or to add a migration mark.
+ * has reason to believe that this offset is already stored. A member commits the stored offset again to keep Kafka from
+ * expiring it, or to add a migration mark. The same offset must have been committed before without being refused.
+ * Neither this member nor an earlier owner may have overwritten it since.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffset = exception(

@@ -8,12 +8,12 @@ import { topicOf, type EntryOf, type History, type Period } from '../History';
 import type { Ownership } from '../PartitionHistory';
 import { timesWithoutDelivery } from '../timesWithoutDelivery';
 
-/** The largest `fetch.wait.max.ms` of a member. */
+/** How long a fetch can wait at the broker. This is the largest `fetch.wait.max.ms` that any member uses. */
 const LONGEST_FETCH_MS = 2_000;
 
 /**
- * Sets no time limit for the first message after a member gets a partition or seeks. The member must first call its
- * rebalance listener, and look up the partition's leader and the start position.
+ * Allows the first message after a member gets a partition or seeks to wait for any length of time. The member must
+ * first call its rebalance listener, and look up the partition's leader and the start position.
  * See docs/reference/brokers.md#finding-leaders.
  */
 export const firstMessageWaitsForLeader = exception(
@@ -27,8 +27,8 @@ export const firstMessageWaitsForLeader = exception(
 export const batchFillsUpMs = tolerance((history, member: string) => history.traitsOf(member)?.fillMs ?? 0);
 
 /**
- * How long the renewal of a stored offset may delay a message: one second to read the offset, and one to commit it
- * again.
+ * The longest time for which a member may hold back a message while it renews the partition's stored offset. Reading
+ * the offset may take one second, and committing it again may take another.
  */
 const LONGEST_HOLD_MS = 2_000;
 
@@ -50,9 +50,10 @@ export const renewalHoldsMessageMs = tolerance((history, member: string, { fromM
 });
 
 /**
- * After a stream was busy, allows its messages to wait for as long as the stream was busy in the last 2 s. While a
- * stream's queue is full, fetches omit its partitions, and each fetch waits longer at the broker for messages of other
- * partitions. The last such fetch may still be in flight when the stream becomes idle.
+ * Allows a message to wait longer if its stream was recently busy. The extra time is the total time for which the
+ * stream was busy in the 2 s before it became idle. While a stream's queue is full, fetches omit its partitions, and
+ * each fetch waits longer at the broker for messages of other partitions. The last such fetch may still be in flight
+ * when the stream becomes idle.
  * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const fetchOmitsBusyStreamMs = tolerance((_history, busy: readonly Period[]) => {
@@ -61,9 +62,10 @@ export const fetchOmitsBusyStreamMs = tolerance((_history, busy: readonly Period
 });
 
 /**
- * Allows a message to wait until the application has received the stream, and then for the same time again, but at most
- * 2 s more. A member can start to fetch a partition before `createMessageStreams` resolves. The stream's queue then
- * fills up, so the fetch in flight omits the partition.
+ * Allows a message to wait if the member got its partition before `createMessageStreams` resolved. The message may wait
+ * until that call resolves. After that, it may wait as long again as the member has owned the partition so far, but at
+ * most 2 s. The member fetches before the application has the stream, so the stream's queue fills up, and the fetch in
+ * flight omits the partition.
  * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const fetchOmitsUnreadStreamMs = tolerance(
@@ -150,10 +152,11 @@ export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent
 }
 
 /**
- * If a member has memory for only one fetch per partition, allows a partition to deliver only a quarter as much as
- * another partition, instead of the usual half. The member cannot prefetch, and each fetch for the partition has to
- * wait for an idle stream's fetch from the same broker. That wait is the same however fast the stream is. So with
- * unordered `forEachBatch`, the fastest loop, an eighth is enough, which is one fetch.
+ * If a member has memory for only one fetch per partition, allows one partition to deliver just a quarter as many
+ * messages as another. The usual minimum is half. Such a member cannot prefetch, and each fetch for the partition has
+ * to wait for an idle stream's fetch from the same broker. That wait does not get shorter when the stream is faster. So
+ * for the fastest loop, `forEachBatch` with `order: 'none'`, the minimum is an eighth, which equals the messages of one
+ * fetch.
  * See docs/reference/streams.md#fairness-between-partitions.
  */
 export const littleMemoryAllowsUnevenTurns = exception((history, member: string, share: number) => {
