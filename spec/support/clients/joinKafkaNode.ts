@@ -10,12 +10,12 @@ import type { KafkaNodeLine, KafkaNodeOptions, Protocol } from './kafkaNodeProce
 const SCRIPT = path.join(__dirname, 'kafkaNodeProcess.ts');
 const CLOSE_LIMIT_MS = 60_000;
 
-/** The `ConsumerGroup` of kafka-node 5.0.0 as a member of a coordinator group. */
+/** Starts the `ConsumerGroup` of kafka-node 5.0.0 as a member of a coordinator group. */
 export function joinConsumerGroup(group: TestGroup, protocol: Protocol): Member {
   return join(group, { ...namesIn(group), kafkaHost: group.bootstrapServers, protocol });
 }
 
-/** The `HighLevelConsumer` of kafka-node 2.6.1 as a member of a ZooKeeper group. */
+/** Starts the `HighLevelConsumer` of kafka-node 2.6.1 as a member of a ZooKeeper group. */
 export function joinHighLevelConsumer(group: TestGroup): Member {
   return join(group, { ...namesIn(group), zookeeperConnect: group.zookeeperConnect });
 }

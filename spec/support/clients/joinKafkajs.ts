@@ -13,7 +13,9 @@ export interface KafkajsOptions {
 }
 
 interface Received extends Delivered {
-  /** The sequence number from `nextInOrder`, which shows which member received a message first. */
+  /**
+   * A sequence number that is shared by all members in this process, and so shows which one received a message first.
+   */
   readonly at: number;
 }
 

@@ -36,7 +36,7 @@ export interface Kcat extends Member {
   readonly revoked: readonly string[];
 }
 
-/** kcat (librdkafka) as a member of a coordinator group. */
+/** Starts kcat (librdkafka) as a member of a coordinator group. */
 export function joinKcat(
   group: LoadedGroup,
   reset: 'earliest' | 'latest' = 'earliest',

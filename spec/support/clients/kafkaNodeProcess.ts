@@ -22,8 +22,8 @@ export type KafkaNodeLine =
   | { readonly line: 'error'; readonly error: string };
 
 /**
- * The members that this script uses of both `ConsumerGroup` and `HighLevelConsumer`. They are declared here because
- * kafka-node's own type for `ConsumerGroup` lacks `topicPayloads`.
+ * The properties and methods that this script uses on both `ConsumerGroup` and `HighLevelConsumer`. They are declared
+ * here because kafka-node's own type for `ConsumerGroup` lacks `topicPayloads`.
  */
 interface Consumer extends EventEmitter {
   readonly topicPayloads: readonly { readonly topic: string; readonly partition: number | string }[];

@@ -17,7 +17,9 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs an external program until it exits. Rejects with the program's output unless the exit code is 0. */
+/**
+ * Runs an external program until it exits. If the exit code is not 0, rejects with an error that contains the output.
+ */
 export async function runCommand(
   file: string,
   args: readonly string[],

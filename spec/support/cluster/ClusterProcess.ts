@@ -9,7 +9,7 @@ const START_LIMIT_MS = 90_000;
 const COMMAND_LIMIT_MS = 90_000;
 const FLAGS = ['-Xmx256m', '-Dzookeeper.jmx.log4j.disable=true'];
 
-/** The JVM of a cluster (java/ClusterMain.java). */
+/** Controls the JVM that runs the brokers and ZooKeeper servers of a real cluster. Its main class is ClusterMain. */
 export class ClusterProcess {
   readonly #jvm: JvmCommands;
 
@@ -31,7 +31,10 @@ export class ClusterProcess {
     return [await compileJava('cluster', files), ...jars];
   }
 
-  /** Resolves when all ZooKeeper servers with settings in the folder are ready. */
+  /**
+   * Starts the JVM, which runs one ZooKeeper server for each zookeeper-N.properties file in `directory`. Resolves when
+   * all of these servers are ready.
+   */
   static async start(
     classpath: string[],
     directory: string,
@@ -60,12 +63,12 @@ export class ClusterProcess {
     return this.#jvm.logTail();
   }
 
-  /** Resolves when all brokers with settings in the folder are ready. */
+  /** Starts one broker for each broker-N.properties file in the cluster's folder, and resolves when all are ready. */
   async startBrokers(): Promise<void> {
     await this.#jvm.command('start', START_LIMIT_MS);
   }
 
-  /** Resolves with the lines of the response. Commands run one after the other. */
+  /** Sends a command to the JVM, and resolves with the lines of its response. Commands run one after the other. */
   command(line: string): Promise<string[]> {
     return this.#jvm.command(line, COMMAND_LIMIT_MS);
   }

@@ -14,7 +14,10 @@ interface TopicPlace {
   readonly log?: () => string;
 }
 
-/** Creates and deletes topics through ZooKeeper nodes, like Kafka's own tools before 2.2, and waits for the brokers. */
+/**
+ * Creates and deletes topics by writing znodes, as Kafka's own tools did before 2.2. Each method waits until the
+ * running brokers have applied the change.
+ */
 export class ClusterTopics {
   readonly #place: TopicPlace;
 
@@ -22,7 +25,7 @@ export class ClusterTopics {
     this.#place = place;
   }
 
-  /** See TestCluster.createTopic. */
+  /** Creates a topic, and resolves when all its partitions can be written to and read. */
   async create(topic: string, options: TopicOptions): Promise<void> {
     const { cluster } = this.#place;
     const { partitions = 1, replicas = 1, config = {} } = options;
@@ -32,7 +35,7 @@ export class ClusterTopics {
     await this.#untilReady(topic, assignment.length);
   }
 
-  /** See TestCluster.addPartitions. */
+  /** Grows the topic to `total` partitions, and resolves when they can be written to and read. */
   async extend(topic: string, total: number): Promise<void> {
     const { cluster } = this.#place;
     await using zookeeper = await cluster.zookeeper();
@@ -40,7 +43,7 @@ export class ClusterTopics {
     await this.#untilReady(topic, total);
   }
 
-  /** See TestCluster.deleteTopic. */
+  /** Deletes a topic, and resolves when it is gone from ZooKeeper and from the metadata of all running brokers. */
   async remove(topic: string): Promise<void> {
     await using zookeeper = await this.#place.cluster.zookeeper();
     await zookeeper.create(`/admin/delete_topics/${topic}`);

@@ -12,8 +12,8 @@ import type {
 import { ZookeeperAdmin } from './ZookeeperAdmin';
 
 /**
- * ZooKeeper settings that lift limits of real servers. The embedded server has no such limits, so it does not get these
- * settings.
+ * Specs use these ZooKeeper settings to lift restrictions of real servers. The embedded server has no such
+ * restrictions, so these settings are not passed to it.
  */
 const ONLY_FOR_REAL = ['4lw.commands.whitelist', 'maxClientCnxns'];
 
@@ -26,7 +26,10 @@ const GENERATIONS: ReadonlyMap<string, Generation> = new Map([
   ['3.9.1', '3.9'],
 ]);
 
-/** The embedded cluster, with the interface of a real one. */
+/**
+ * Adapts the in-process `EmbeddedCluster` to the `TestCluster` interface, so that a spec can run on it or on real
+ * servers.
+ */
 export class EmbeddedTestCluster implements TestCluster {
   readonly kafka: string;
   readonly zookeeperConnect: string;
@@ -48,7 +51,7 @@ export class EmbeddedTestCluster implements TestCluster {
     this.#cluster = cluster;
   }
 
-  /** Rejects if the embedded cluster cannot imitate the release. */
+  /** Starts an embedded cluster that imitates the release `kafka`. Rejects if that release is not in `GENERATIONS`. */
   static async start({
     kafka,
     chroot = '/kafka',

@@ -14,11 +14,13 @@ export class JvmCommands {
   readonly #jvm: JavaProcess;
   /** The name of the JVM in error messages. */
   readonly #what: string;
-  /** The command that waits for a response. */
+  /** The promise callbacks of the command that is waiting for its response, or null if no command is running. */
   #pending: PendingResponse | null = null;
   /** The items that have arrived so far in response to the pending command. */
   #items: string[] = [];
-  /** Settles with the response to the last command. */
+  /**
+   * Resolves when the most recently queued command has succeeded or failed. The next command waits for this promise.
+   */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(what: string, options: Omit<JavaProcessOptions, 'onLine'>) {
@@ -39,7 +41,7 @@ export class JvmCommands {
     return this.#jvm.logTail();
   }
 
-  /** Resolves when the JVM reports that it is ready, which it does without a command. */
+  /** Waits for the "> ok" line that the JVM prints by itself once it has started. */
   async started(timeoutMs: number): Promise<void> {
     await this.#ask(null, timeoutMs);
   }

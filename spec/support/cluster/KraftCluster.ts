@@ -23,7 +23,10 @@ export interface KraftClusterOptions {
   readonly brokerProperties?: NonNullable<TestClusterOptions['brokerProperties']>;
 }
 
-/** A whole cluster without ZooKeeper in one JVM, which ends with this process. Broker 1 is also the controller. */
+/**
+ * A real KRaft cluster. All its brokers run in one JVM, which exits when this process does. Broker 1 is also the
+ * controller.
+ */
 export class KraftCluster implements AsyncDisposable {
   readonly kafka: string;
   /** The brokers, whose ids start at 1. */
@@ -89,7 +92,7 @@ export class KraftCluster implements AsyncDisposable {
     return this.#process.logTail();
   }
 
-  /** Resolves when the topic can be written to and read. */
+  /** Creates a topic, and resolves when it can be written to and read. */
   async createTopic(topic: string, options: TopicOptions = {}): Promise<void> {
     const { partitions = 1, replicas = 1, config = {} } = options;
     const assignment = options.assignment ?? roundRobin(partitions, this.brokers.length, replicas);
@@ -105,7 +108,7 @@ export class KraftCluster implements AsyncDisposable {
     await this.#change(topic, total, createPartitionsRequest(topic, total, TOPIC_LIMIT_MS));
   }
 
-  /** Resolves when all brokers have forgotten the topic. */
+  /** Deletes a topic, and resolves when no broker lists it in its metadata any more. */
   async deleteTopic(topic: string): Promise<void> {
     await this.#ask(deleteTopicRequest(topic, TOPIC_LIMIT_MS), `Topic ${topic} cannot be deleted`);
     for (const broker of this.brokers)
@@ -190,7 +193,9 @@ function deleteTopicRequest(topic: string, timeoutMs: number): Request<number> {
   return { apiKey: 20, apiVersion: 1, body, read: errorOfTopic };
 }
 
-/** Completes a CreateTopics or CreatePartitions request. Both end with the same two fields. */
+/**
+ * Builds a CreateTopics or CreatePartitions request by appending their common last fields, timeout and validate_only.
+ */
 function topicRequest(
   api: Pick<Request<number>, 'apiKey' | 'apiVersion'>,
   body: ByteWriter,

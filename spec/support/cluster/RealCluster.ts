@@ -22,7 +22,7 @@ import type {
 } from './TestCluster';
 import { ZookeeperAdmin } from './ZookeeperAdmin';
 
-/** Additional options of real servers. */
+/** Adds the options that only a cluster of real servers supports. */
 export interface RealClusterOptions extends TestClusterOptions {
   /** A Kafka release that has a folder in jars/. */
   readonly kafka: string;
@@ -34,7 +34,7 @@ export interface RealClusterOptions extends TestClusterOptions {
   readonly jvmFlags?: readonly string[];
 }
 
-/** A real cluster: ZooKeeper and brokers of any release in a separate JVM, which ends with this process. */
+/** Runs real ZooKeeper servers and brokers of a given Kafka release in one JVM, which exits when this process does. */
 export class RealCluster implements TestCluster {
   readonly kafka: string;
   readonly zookeeperConnect: string;
@@ -69,7 +69,7 @@ export class RealCluster implements TestCluster {
     return this.#process.pid;
   }
 
-  /** Resolves with the exit code or signal when the JVM has ended, after `stop` or without it. */
+  /** Resolves with the exit code or signal when the JVM has ended, whether or not `stop` was called. */
   get ended(): Promise<string> {
     return this.#process.ended;
   }
@@ -212,8 +212,8 @@ function brokersMakeChroot(kafka: string): boolean {
 }
 
 /**
- * Creates the chroot. Brokers create it when they start, but only from 0.8.2 on, and some specs need it without
- * brokers.
+ * Creates the chroot znode. Brokers from 0.8.2 on create it themselves when they start, so this is only needed for
+ * older brokers, or when the chroot is used while no broker has started.
  */
 async function createChroot(hosts: string, chroot: string): Promise<void> {
   if (chroot === '') return;

@@ -11,8 +11,8 @@ import { RealCluster, type RealClusterOptions } from './RealCluster';
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
 /**
- * The password of each user. They cover ASCII, Latin-1 and other characters, because DIGEST-MD5 encodes a password
- * differently if it has characters beyond Latin-1.
+ * The password of each user. One is ASCII, one is Latin-1, and one has a character outside Latin-1, because DIGEST-MD5
+ * encodes such a password differently.
  */
 export const PASSWORDS = { app: 'app-secret', latin: 'grüße, "quoted"', unicode: 'grüße-€' };
 
@@ -21,10 +21,10 @@ export const DIGEST_USERS = `${DIGEST_MODULE} required ${Object.entries(PASSWORD
   .map(([user, password]) => `user_${user}=${JSON.stringify(password)}`)
   .join(' ')};`;
 
-/** The properties of a server (3.7 or later) that serves only clients that have logged in. */
+/** These properties make a ZooKeeper server (3.7 or later) reject clients that have not authenticated with SASL. */
 export const SASL_REQUIRED = { 'enforce.auth.enabled': 'true', 'enforce.auth.schemes': 'sasl' };
 
-/** A client's JAAS entry. */
+/** Returns the JAAS entry with which a client logs in as `user` through DIGEST-MD5. */
 export function digestEntry(user: keyof typeof PASSWORDS, password = PASSWORDS[user]): string {
   return `${DIGEST_MODULE} required username="${user}" password=${JSON.stringify(password)};`;
 }
@@ -32,7 +32,10 @@ export function digestEntry(user: keyof typeof PASSWORDS, password = PASSWORDS[u
 export interface SecuredZookeeperOptions extends RealClusterOptions {
   /** The server's JAAS entry; without it, there is no SASL. */
   readonly login?: string;
-  /** Opens an additional TLS port with this certificate. This needs a single server of ZooKeeper 3.5 or later. */
+  /**
+   * If set, ZooKeeper opens an additional TLS port. The `server` certificate is valid for localhost, and `elsewhere` is
+   * for another host name. The cluster must have exactly one ZooKeeper server, of version 3.5 or later.
+   */
   readonly certificate?: 'server' | 'elsewhere';
 }
 
@@ -85,7 +88,10 @@ export class SecuredZookeeper implements AsyncDisposable {
     return { 'zookeeper.connect': this.cluster.zookeeperConnect.replaceAll(HOST, 'localhost') };
   }
 
-  /** Returns the client settings for connecting with TLS and a client certificate, named as in Kafka's own tools. */
+  /**
+   * Returns the client settings for connecting with TLS and a client certificate. The settings have the same names as
+   * in Kafka's own tools.
+   */
   async tls(): Promise<Partial<ConnectorConfig>> {
     const { trustStore, client } = await certificates();
     return {

@@ -15,12 +15,12 @@ export interface TestClusterOptions {
   readonly chroot?: string;
   /** The properties of all brokers, or a function that is called for each broker before its first start. */
   readonly brokerProperties?: BrokerProperties | ((broker: BrokerAddress) => Promise<BrokerProperties>);
-  /** Lines of zoo.cfg. The default tick is 100 ms for embedded servers and 3 s for real ones. */
+  /** Additional settings for zoo.cfg. `tickTime` defaults to 100 ms on embedded servers and to 3 s on real ones. */
   readonly zookeeperProperties?: Readonly<Record<string, string>>;
 }
 
 /**
- * The `zookeeperProperties` for specs about expired sessions. They lower the minimum session timeout to one second on
+ * The `zookeeperProperties` for specs about expired sessions. They set the minimum session timeout to one second on
  * both embedded and real servers. By default, real servers require at least six seconds.
  */
 export const SHORT_SESSIONS = { tickTime: '500', maxSessionTimeout: '40000' };
@@ -30,7 +30,10 @@ export interface TopicOptions {
   readonly partitions?: number;
   /** Default 1. */
   readonly replicas?: number;
-  /** The broker ids of each partition, the leader first. Default: partition p is on broker (p % brokers) + 1. */
+  /**
+   * For each partition, the ids of the brokers with its replicas, starting with the leader. By default, partition p is
+   * led by broker (p % brokers) + 1.
+   */
   readonly assignment?: readonly number[][];
   readonly config?: Readonly<Record<string, string>>;
 }
@@ -58,14 +61,17 @@ export interface Brokers extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-/** The operations that a `TestGroup` needs. Other implementations of Kafka, such as kfake, offer no more than these. */
+/**
+ * The few operations that are needed to run a consumer group (`TestGroup`) on a cluster. They are a separate type so
+ * that third-party Kafka implementations, such as franz-go's kfake, can serve as the cluster.
+ */
 export type BasicCluster = Pick<Brokers, 'kafka' | 'brokers' | 'createTopic' | 'addPartitions' | 'stop'>;
 
-/** The operations that specs need, on real and embedded clusters with ZooKeeper. */
+/** A cluster with ZooKeeper, as specs control it. Both real and embedded clusters implement this interface. */
 export interface TestCluster extends AsyncDisposable {
   /** The release that the cluster was started with. */
   readonly kafka: string;
-  /** "host:port[,host:port]/chroot", as in the setting zookeeper.connect. */
+  /** The value for the setting `zookeeper.connect`, in the form "host:port[,host:port]/chroot". */
   readonly zookeeperConnect: string;
   readonly zookeeperServers: readonly ServerAddress[];
   /**
@@ -77,22 +83,24 @@ export interface TestCluster extends AsyncDisposable {
   /** Connects a ZooKeeper client whose paths are relative to the chroot. The caller must close it. */
   zookeeper(): Promise<ZookeeperAdmin>;
 
-  /** Resolves when every running broker knows all leaders, and the leaders respond. */
+  /**
+   * Creates a topic. Resolves when every running broker knows the leaders of all partitions, and the leaders respond.
+   */
   createTopic(topic: string, options?: TopicOptions): Promise<void>;
   /**
-   * Grows the topic to `total` partitions, and resolves when they are usable. A new partition p is led by broker (p %
-   * brokers) + 1.
+   * Grows the topic to `total` partitions, and resolves when they are usable. A new partition p is led by broker
+   * (p % brokers) + 1.
    */
   addPartitions(topic: string, total: number): Promise<void>;
   /**
-   * Resolves when ZooKeeper and all running brokers have forgotten the topic. Before 1.0, brokers delete topics only
-   * with delete.topic.enable.
+   * Deletes a topic, and resolves when it is gone from ZooKeeper and from all running brokers. Brokers before 1.0
+   * delete topics only if `delete.topic.enable` is true.
    */
   deleteTopic(topic: string): Promise<void>;
   /**
-   * Deletes the old messages of a partition, and keeps about the last `kept`. An embedded cluster does this
-   * immediately. On a real cluster the call does nothing: set the topic's retention.bytes so that the broker deletes
-   * them later.
+   * Deletes the old messages of a partition, so that about `kept` messages remain. An embedded cluster does this
+   * immediately. On a real cluster the call does nothing, so also set the topic's `retention.bytes` to make the broker
+   * delete old messages by itself.
    */
   shortenLog(topic: string, partition: number, kept: number): Promise<void>;
 

@@ -39,14 +39,14 @@ export class ZookeeperAcls implements AsyncDisposable {
     const response = new Promise<AclText[]>((resolve, reject) => {
       this.#client.getACL(path, (error: unknown, acls) => {
         if (error instanceof Error) reject(error);
-        // The library's typings have another name for the field `permission`.
+        // The cast is needed because the typings of node-zookeeper-client misname the field `permission`.
         else resolve((acls as unknown as { permission: number; id: AclId }[]).map(textOf).sort());
       });
     });
     return withDeadline(response, LIMIT_MS, `ACL of ${path}`);
   }
 
-  /** Gives these credentials all permissions, and nobody else any. */
+  /** Restricts a node to the user with these credentials ("user:password"), who gets all permissions. */
   close(path: string, credentials: string): Promise<void> {
     return this.#giveTo(path, new zookeeper.Id('digest', digestOf(credentials)));
   }
@@ -78,7 +78,7 @@ interface AclId {
   readonly id: string;
 }
 
-/** The same digest as ZooKeeper's DigestAuthenticationProvider creates from "user:password". */
+/** Returns the ACL id for "user:password", computed in the same way as by ZooKeeper's DigestAuthenticationProvider. */
 export function digestOf(credentials: string): string {
   const user = credentials.slice(0, credentials.indexOf(':'));
   return `${user}:${createHash('sha1').update(credentials).digest('base64')}`;

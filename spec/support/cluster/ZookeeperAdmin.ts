@@ -6,7 +6,7 @@ import zookeeper, { type Client, type Exception, type Stat } from 'node-zookeepe
 import { withDeadline } from '../waitFor';
 
 export interface ZookeeperNodeState {
-  /** Null for a node without data and for one with zero bytes: the client does not distinguish them. */
+  /** The node's data. It is null if the data is absent or empty, because the client cannot tell these cases apart. */
   readonly data: Buffer | null;
   /** A session id such as "0x15c0ffee", or "0x0" for a persistent node. */
   readonly ephemeralOwner: string;
@@ -32,7 +32,7 @@ export class ZookeeperAdmin implements AsyncDisposable {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** @param connect - as in zookeeper.connect, with or without a chroot, which need not exist yet */
+  /** @param connect - a value of `zookeeper.connect`. If it has a chroot, the chroot does not have to exist yet. */
   static async connect(connect: string, options: { timeoutMs?: number } = {}): Promise<ZookeeperAdmin> {
     const timeoutMs = options.timeoutMs ?? 15_000;
     const client = zookeeper.createClient(connect, { sessionTimeout: 10_000, spinDelay: 100, retries: 3 });
@@ -124,7 +124,9 @@ export class ZookeeperAdmin implements AsyncDisposable {
     });
   }
 
-  /** This path and every path below it, with its data as text ('' for none). */
+  /**
+   * Returns the data of this node and all its descendants as text, by path. A node without data has an empty string.
+   */
   async tree(path: string): Promise<Map<string, string>> {
     const found = new Map<string, string>();
     const walk = async (at: string): Promise<void> => {
@@ -177,9 +179,9 @@ export class ZookeeperAdmin implements AsyncDisposable {
 }
 
 /**
- * Ends a client that is not connected. Calling close() is unsafe here: node-zookeeper-client would then fail on the
- * response to a connect request in flight. Instead, this function prevents new connection attempts, and closes the
- * client if it connects anyway.
+ * Shuts down a client that is not connected. Calling close() right away is unsafe: if a connect request is in flight,
+ * node-zookeeper-client fails when the response arrives. Instead, this function prevents new connection attempts, and
+ * closes the client if it connects anyway.
  */
 function abandon(client: Client): void {
   const { connectionManager } = client as unknown as {

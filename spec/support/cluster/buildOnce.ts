@@ -5,7 +5,10 @@ import path from 'node:path';
 import { waitFor } from '../waitFor';
 import { isRunning } from './isRunning';
 
-/** How long to wait for another process's build. The slowest is Maven with an empty repository on a slow network. */
+/**
+ * How long to wait for another process's build. The slowest build is a Maven run that has to download every jar over a
+ * slow network.
+ */
 const BUILD_LIMIT_MS = 600_000;
 
 /**
@@ -38,7 +41,10 @@ async function buildAndRename(target: string, build: (folder: string) => Promise
   }
 }
 
-/** Removes unfinished folders of killed processes. The lock ensures that none of them is still in use. */
+/**
+ * Removes the temporary build folders that killed processes have left behind. The caller holds the lock, so no other
+ * build is using them.
+ */
 async function removeLeftovers(target: string): Promise<void> {
   const parent = path.dirname(target);
   for (const name of await readdir(parent)) {
@@ -49,9 +55,9 @@ async function removeLeftovers(target: string): Promise<void> {
 }
 
 /**
- * Waits for the lock and takes it. The lock is a symbolic link to the owner's process id, so one atomic call both
- * creates it and records the owner. The lock of a dead process is removed. If two waiting processes remove it at the
- * same moment, both build, which costs time but does no harm.
+ * Waits for the lock and takes it. The lock is a symbolic link whose target is the owner's process id, so one atomic
+ * call both creates the lock and records the owner. If the owner has died, a waiting process removes the lock. If two
+ * processes do so at the same moment, both may run the build, which costs time but does no harm.
  */
 async function takeLock(lock: string): Promise<void> {
   await waitFor(() => tryLock(lock), {

@@ -11,11 +11,11 @@ import { CACHE } from './kafkaJars';
  * creates all these files when `certificates` is first called on a machine.
  */
 export interface Certificates {
-  /** The authority that signed all other certificates, as PEM. */
+  /** The PEM certificate of the certificate authority (CA) that signed the server and client certificates. */
   readonly authority: string;
-  /** An authority that signed none of the other certificates, as PEM. */
+  /** The PEM certificate of an unrelated CA, which signed none of the other certificates. */
   readonly stranger: string;
-  /** The authority, as a trust store for the JVM. */
+  /** A trust store for the JVM that contains the `authority` certificate. */
   readonly trustStore: string;
   /** The key store of a server, with a certificate for localhost and 127.0.0.1. */
   readonly server: string;

@@ -35,8 +35,8 @@ interface Settings {
 }
 
 /**
- * Ctrl-C reaches both the JVM and this process. If the JVM exits first, this process waits this long for its own signal
- * before it reports a crash.
+ * Ctrl-C sends SIGINT to both the JVM and this process, and the JVM may exit first. So when the JVM exits, this process
+ * waits this long for a signal, and reports a crash only if none arrives.
  */
 const SIGNAL_MS = 500;
 

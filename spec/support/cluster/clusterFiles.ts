@@ -17,7 +17,8 @@ export interface ZookeeperPorts {
 }
 
 /**
- * Returns the address at which server `from` reaches server `to`, which listens at `ports`. Both are numbered from 1.
+ * Returns the ports that ZooKeeper server `from` should connect to in order to reach server `to`, such as those of a
+ * proxy. `ports` are the ports on which `to` really listens. Servers are numbered from 1.
  */
 export type QuorumRoute = (from: number, to: number, ports: ZookeeperPorts) => Promise<ZookeeperPorts>;
 
@@ -33,8 +34,8 @@ const ZOOKEEPER_PLACE = { clientPortAddress: HOST, 'admin.enableServer': 'false'
 export const ENSEMBLE_LIMITS = { initLimit: '10', syncLimit: '5' };
 
 /**
- * Broker settings for small buffers, and for few partitions and replicas of the internal topics. Other settings keep
- * their defaults.
+ * These settings keep test brokers light: they shrink buffers and index files, and give the internal topics few
+ * partitions and one replica. Other settings keep their defaults.
  */
 export const BROKER_SIZES = {
   'log.cleaner.dedupe.buffer.size': '2097152',
@@ -95,7 +96,7 @@ export async function writeBrokerFile(
   });
 }
 
-/** Writes DIRECTORY/broker-ID.properties for a cluster without ZooKeeper, whose controller is in broker 1. */
+/** Writes DIRECTORY/broker-ID.properties for a broker of a KRaft cluster. Broker 1 is also the controller. */
 export async function writeKraftFile(
   directory: string,
   { id, host, port }: BrokerAddress,

@@ -10,5 +10,5 @@ export function clusterKind(): ClusterKind {
   throw new Error(`Unknown value "${name}" of CLUSTERS. Valid values: ${CLUSTER_KINDS.join(', ')}`);
 }
 
-/** The releases of Kafka 4 that the current kind of cluster can start. */
+/** The Kafka 4 releases that specs can run against. Real clusters support two, but embedded ones imitate only 4.0.0. */
 export const KAFKA_4: readonly string[] = clusterKind() === 'real' ? ['4.0.0', '4.4.0'] : ['4.0.0'];

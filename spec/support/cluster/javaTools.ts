@@ -12,7 +12,10 @@ const NEEDED_FOR: Record<JavaTool, string> = {
   mvn: 'The jars of Kafka and ZooKeeper are resolved by Maven',
 };
 
-/** The path of a tool, from JAVA_HOME or PATH. If it is missing, the error says what to install. */
+/**
+ * Looks for a tool in JAVA_HOME and PATH, and returns its path. If it is missing, throws an error that says what to
+ * install.
+ */
 export function findJavaTool(tool: JavaTool, env: NodeJS.ProcessEnv = process.env): string {
   const javaHome = env['JAVA_HOME'];
   const folders = pathOf(env);

@@ -11,8 +11,8 @@ const POMS = path.join(__dirname, 'jars');
 export const CACHE = path.resolve(__dirname, '../../../.cluster');
 
 /**
- * Returns the versions that a real cluster can run: Kafka releases, some also with a different ZooKeeper. Each has a
- * folder with a pom in jars/.
+ * Returns the versions that a real cluster can run, which are the names of the folders in jars/. A version is a Kafka
+ * release ("3.9.1"), or a Kafka release combined with a different ZooKeeper ("3.9.1-zookeeper-3.9.5").
  */
 export function kafkaVersions(): string[] {
   return readdirSync(POMS)
@@ -30,7 +30,7 @@ export function usesZookeeper(version: string): boolean {
   return /^[0-3]\./.test(version);
 }
 
-/** The jars of a release. Maven resolves them at the first call, and again when a pom has changed. */
+/** Returns the paths of a release's jars. Maven resolves them on the first call, and again after a pom has changed. */
 export async function kafkaJars(version: string): Promise<string[]> {
   const known = kafkaVersions();
   if (!known.includes(version)) {

@@ -23,7 +23,7 @@ export async function writeScramUser(
   else await zookeeper.create(path, data);
 }
 
-/** What a broker stores instead of the password (RFC 5802). */
+/** Returns the salted SCRAM credentials (RFC 5802) that brokers store instead of the password. */
 function credentials(mechanism: keyof typeof HASHES, password: string): string {
   const [hash, length] = HASHES[mechanism];
   const salted = pbkdf2Sync(password, SALT, ITERATIONS, length, hash);

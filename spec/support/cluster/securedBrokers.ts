@@ -12,7 +12,7 @@ import type { RealClusterOptions } from './RealCluster';
 import { writeScramUser } from './scramUsers';
 import type { BrokerProperties } from './TestCluster';
 
-/** This user can log in with any mechanism. */
+/** The test user, who can log in with PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512. */
 export const USER = { name: 'alice', password: 'alice-secret' };
 
 /** The brokers' JAAS configuration. It goes into a file, because brokers before 1.0 support no other way. */
@@ -27,7 +27,10 @@ export interface SecuredBrokersOptions {
    * Each protocol gets a listener. The first listener uses the broker's port, and also carries inter-broker traffic.
    */
   readonly protocols: readonly SecurityProtocol[];
-  /** Broker properties that override the defaults, which enable PLAIN and SCRAM and ask for no client certificate. */
+  /**
+   * Additional broker properties. Unless overridden here, brokers enable PLAIN and SCRAM, and do not ask for a client
+   * certificate.
+   */
   readonly properties?: BrokerProperties;
 }
 
@@ -76,8 +79,8 @@ async function tlsProperties(): Promise<BrokerProperties> {
 }
 
 /**
- * Writes the JAAS file and returns its path. The file is in the cache, because the JVM flags need the path before the
- * cluster's folder exists.
+ * Writes the JAAS file and returns its path. The file goes into the shared cache folder, because its path must be put
+ * in the JVM flags before the cluster's own folder is created.
  */
 async function loginsFile(): Promise<string> {
   const name = `logins-${createHash('sha256').update(LOGINS).digest('hex').slice(0, 12)}`;

@@ -43,13 +43,13 @@ interface KraftOptions extends KraftClusterOptions {
 
 type Options = EmbeddedOptions | CommonOptions | RealOptions | KraftOptions;
 
-/** Starts an embedded cluster with all its controls, such as `produce` and `failNextRequest`. */
+/** Starts an embedded (in-process) cluster with its full API, including `produce` and `failNextRequest`. */
 export function startCluster(options?: EmbeddedOptions & TapOptions): Promise<Started>;
 /** Starts real brokers and ZooKeeper in a JVM. */
 export function startCluster(options: RealOptions & TapOptions): Promise<Started<RealCluster>>;
 /**
- * Starts a cluster with the controls that embedded and real clusters share. With `on: 'both'`, the cluster is embedded,
- * except when the runner repeats the spec on real servers.
+ * Starts a cluster that offers only the methods that embedded and real clusters share. With `on: 'both'`, the cluster
+ * is embedded by default, and real when the test runner runs the spec a second time with CLUSTERS=real.
  */
 export function startCluster(options: CommonOptions & TapOptions): Promise<Started<TestCluster>>;
 /** Starts real KRaft brokers, which have no ZooKeeper. */
@@ -93,11 +93,11 @@ function startServers(options: Options): Promise<Brokers> {
 }
 
 /**
- * Throws if the current integration spec is missing from `REPEATED_SPECS`, because it would then pass without ever
- * running on real servers.
+ * Throws if the current integration spec is missing from `REPEATED_SPECS`, the list of specs that are run a second time
+ * on real servers. A spec that is not listed would pass without ever running on them.
  */
 function assertSpecIsRepeated(): void {
-  // Tools and child processes run outside jest.
+  // Tools and child processes also start clusters. They run outside jest, so there is no spec to check.
   if (typeof expect === 'undefined') return;
   const { testPath = '' } = expect.getState();
   const file = path.relative(path.join(__dirname, '../..'), testPath).replaceAll(path.sep, '/');
@@ -110,7 +110,8 @@ function assertSpecIsRepeated(): void {
 }
 
 async function imitateKraft(options: KraftClusterOptions): Promise<Brokers> {
-  // Embedded brokers ask for their properties at each restart, but real ones only once, so cache the first result.
+  // An embedded cluster calls `brokerProperties` at every restart of a broker, but a real cluster calls it only once
+  // per broker. Cache the first result so that both behave alike.
   const given: BrokerProperties[] = [];
   const cluster = await EmbeddedCluster.start({
     kafka: '4',

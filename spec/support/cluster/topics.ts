@@ -11,9 +11,9 @@ interface TopicNode {
 }
 
 /**
- * Returns the replicas of each partition: broker (p % brokers) + 1 leads partition p, and the next brokers have the
- * other replicas. Unlike Kafka, which starts at a random broker, this always starts at broker 1, so that specs know the
- * leader.
+ * Returns the replicas of each partition. Broker (p % brokers) + 1 leads partition p, and the following brokers hold
+ * the other replicas. Kafka starts its assignment at a random broker, but this function always starts at broker 1, so
+ * that specs know which broker leads a partition.
  */
 export function roundRobin(partitions: number, brokers: number, replicas = 1): number[][] {
   return Array.from({ length: partitions }, (_, partition) =>
@@ -63,9 +63,9 @@ export async function writeMorePartitions(
 }
 
 /**
- * Returns why a topic is not ready for reading and writing; null if it is. Every broker must know the leader of every
- * partition, and every leader must respond. The metadata of all topics is requested, since a broker creates a topic
- * that is requested by name.
+ * Returns the reason why a topic is not yet ready for reading and writing, or null if it is ready. It is ready when
+ * every broker knows the leader of every partition, and every leader responds. The check requests the metadata of all
+ * topics, because a request that names a topic could make the broker auto-create it.
  */
 export async function whatTopicLacks(
   brokers: readonly BrokerAddress[],

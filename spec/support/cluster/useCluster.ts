@@ -8,7 +8,10 @@ export let cluster: Started<TestCluster>;
 export let producer: Producer;
 export let zookeeper: ZookeeperAdmin;
 
-/** Starts a cluster with `on: 'both'` before the tests of the file or describe block, and stops it after them. */
+/**
+ * Starts a cluster before the tests of the file or describe block, and stops it after them. The cluster is embedded by
+ * default, and real if the environment variable CLUSTERS is `real`.
+ */
 export function useCluster(options: TestClusterOptions & TapOptions): void {
   let hasStarted = false;
 
@@ -20,7 +23,8 @@ export function useCluster(options: TestClusterOptions & TapOptions): void {
   });
 
   afterAll(async () => {
-    // Jest also runs this hook after a failed start. A TypeError here would distract from that failure.
+    // Jest runs this hook even if the cluster failed to start. The cleanup would then throw a TypeError, which would
+    // distract from the real failure.
     if (!hasStarted) return;
     producer.close();
     await zookeeper.close();

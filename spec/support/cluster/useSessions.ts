@@ -11,7 +11,9 @@ export interface Sessions {
   /** The paths whose watches have fired in this test. */
   readonly fired: readonly string[];
   readonly open: (settings: object) => Promise<ZookeeperSession>;
-  /** Opens a session that is expected to fail, and resolves with "code: message" of the error, or with "no error". */
+  /**
+   * Tries to open a session, and resolves with the error as "code: message", or with "no error" if the session opens.
+   */
   readonly failureOf: (settings: object) => Promise<string>;
 }
 
@@ -41,8 +43,9 @@ export function useSessions(): Sessions {
 }
 
 /**
- * Creates an ephemeral node, disconnects, and writes to the node after the reconnect. The write succeeds only in the
- * same session and, with `zookeeper.set.acl`, with the same identity.
+ * Creates an ephemeral node, disconnects, and writes to the node after the client has reconnected. The write succeeds
+ * only if the client has kept its session. With `zookeeper.set.acl`, the client must also have logged in again as the
+ * same user.
  */
 export async function writeAfterReconnect(
   session: ZookeeperSession,

@@ -16,12 +16,15 @@ import scala.collection.Iterable;
 import scala.collection.Iterator;
 
 /**
- * Runs the original assignors on groups whose registrations are in ZooKeeper: AssignorOracle ZOOKEEPER_CONNECT
+ * Runs Kafka's Scala assignors on groups whose members are registered in ZooKeeper.
+ * Usage: AssignorOracle ZOOKEEPER_CONNECT
  *
- * For a line "GROUP MEMBER..." on stdin, separated by tabs, each of these members computes its assignment with both
- * strategies. The response has one item "STRATEGY TOPIC PARTITION THREAD" per partition, or "STRATEGY" and the reason
- * why a member failed, also separated by tabs. It works with the jars of any release that has the old consumer and
- * roundrobin; differences between them are handled by reflection. It exits when stdin ends.
+ * Each command on stdin is a tab-separated line "GROUP MEMBER...". The program computes the assignment of each listed
+ * member, with both range and roundrobin. The response has one tab-separated item "STRATEGY TOPIC PARTITION THREAD" per
+ * partition. If a strategy fails, its only item is "STRATEGY REASON".
+ *
+ * The program works with the jars of any release that has the Scala consumer and the roundrobin strategy, and uses
+ * reflection where these releases differ. It exits when stdin ends.
  */
 public final class AssignorOracle {
   private static final List<String> STRATEGIES = List.of("range", "roundrobin");
@@ -44,7 +47,10 @@ public final class AssignorOracle {
     Runtime.getRuntime().halt(0);
   }
 
-  /** Connects to ZooKeeper. Returns what an AssignmentContext needs: a ZkClient up to 0.8, a ZkUtils from 0.9 on. */
+  /**
+   * Connects to ZooKeeper, and returns the client for an AssignmentContext: a ZkClient in Kafka 0.8, or a ZkUtils in
+   * later releases.
+   */
   private static Object connect(String connect) throws Exception {
     for (Method method : Class.forName("kafka.utils.ZkUtils").getMethods()) {
       if (method.getName().equals("apply") && method.getParameterCount() == 4) {

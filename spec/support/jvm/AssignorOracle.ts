@@ -3,7 +3,7 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** An assignment as thread ids by "topic/partition", or the reason why the assignor failed for a member. */
+/** Either a map from "topic/partition" to the id of the assigned thread, or the reason why the assignor failed. */
 export type JvmAssignment = ReadonlyMap<string, string> | { readonly refused: string };
 
 /** Runs the Scala assignors of a Kafka release on groups whose members are registered in ZooKeeper. */

@@ -12,11 +12,12 @@ import kafka.consumer.ConsumerConfig;
 import scala.Option;
 
 /**
- * Shows how the JVM reads properties. Each command on stdin contains the bytes of a properties file in base64.
+ * Reports how java.util.Properties and Kafka's Scala ConsumerConfig parse a properties file. In each command on stdin,
+ * BYTES is the content of such a file in base64.
  *
  * The response to "load BYTES" has one item "NAME VALUE" per property. The response to "config BYTES" has one item
- * "GETTER VALUE" per value of the resulting ConsumerConfig. If the properties are rejected, the only item is
- * "EXCEPTION". All words of an item are in base64. The program exits when stdin ends.
+ * "GETTER VALUE" per value of the resulting ConsumerConfig. If the properties are rejected, the only item is the text
+ * of the exception. All fields of an item are in base64. The program exits when stdin ends.
  */
 public final class ConfigOracle {
   private static final Set<Class<?>> VALUE_TYPES = Set.of(int.class, boolean.class, String.class, Option.class);

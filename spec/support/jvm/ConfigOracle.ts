@@ -6,7 +6,7 @@ const LIMIT_MS = 90_000;
 /** The values that the JVM has read, by name. If the JVM rejects the properties, `refused` holds the exception. */
 export type JvmResponse = ReadonlyMap<string, string> | { readonly refused: string };
 
-/** Reads properties files with java.util.Properties and the ConsumerConfig of a release. */
+/** Parses properties files in a JVM, using java.util.Properties and the Scala ConsumerConfig of a Kafka release. */
 export class ConfigOracle implements AsyncDisposable {
   readonly #jvm: JvmCommands;
 

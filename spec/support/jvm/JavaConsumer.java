@@ -19,10 +19,12 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The KafkaConsumer of any release since 0.9 as a member of a group: JavaConsumer PROPERTY=VALUE... -- TOPIC...
+ * Runs the KafkaConsumer of any release since 0.9 as a member of a group.
+ * Usage: JavaConsumer PROPERTY=VALUE... -- TOPIC...
  *
- * It prints one JSON object per line on stdout: owned (whenever its partitions change), revoked, message, error, done.
- * The line "stop" on stdin closes it, which commits; the end of stdin ends it at once.
+ * The program prints these events on stdout, as one JSON object per line: owned (whenever its partitions change),
+ * revoked, message, error and done. The line "stop" on stdin makes the consumer commit and close. When stdin ends, the
+ * program exits immediately.
  */
 public final class JavaConsumer {
   private static final long POLL_MS = 100;

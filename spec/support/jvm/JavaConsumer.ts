@@ -32,7 +32,7 @@ type Line =
 
 let started = 0;
 
-/** Java's KafkaConsumer as a member of a group that brokers coordinate. */
+/** Runs Java's KafkaConsumer in a separate JVM, as a member of a group that the brokers coordinate. */
 export class JavaConsumer implements AsyncDisposable {
   readonly consumerId = `java-${process.pid}-${++started}`;
   readonly messages: Delivered[] = [];

@@ -1,6 +1,6 @@
 import java.util.Map;
 
-/** The output for the parent process: one JSON object per line on stdout. */
+/** Prints events for the parent process on stdout, as one JSON object per line. */
 final class JsonLines {
   private JsonLines() {}
 

@@ -25,13 +25,17 @@ import kafka.javaapi.consumer.ConsumerConnector;
 import kafka.message.MessageAndMetadata;
 
 /**
- * The original ZookeeperConsumerConnector of any release as a member of a group:
+ * Runs the Scala ZookeeperConsumerConnector of a Kafka release as a member of a group. Usage:
  * JvmMember PROPERTY=VALUE... -- (topics TOPIC=STREAMS... | whitelist REGEX STREAMS | blacklist REGEX STREAMS)
  *
- * It prints one JSON object per line on stdout: started, owned (whenever the partitions of this member change),
- * assigned, message, holding, ownedCount, error, done. The line "ownedCount" on stdin requests that metric. After
- * "hold message", the streams wait between hasNext() and next() until "proceed". After "hold chunk", they wait once
- * they have taken a chunk. "stop" shuts the member down with a commit.
+ * The program prints these events on stdout, as one JSON object per line: started, owned (whenever the partitions of
+ * this member change), assigned, message, holding, ownedCount, error and done. It reads these commands from stdin:
+ * - "ownedCount" prints the metric OwnedPartitionsCount.
+ * - "hold message" blocks each stream's thread between hasNext() and next().
+ * - "hold chunk" blocks each stream's thread right after it has taken a fetched chunk from its queue.
+ * - "proceed" lets the blocked threads continue.
+ * - "stop" commits and shuts the member down.
+ *
  * When stdin ends, the program exits immediately.
  */
 public final class JvmMember {

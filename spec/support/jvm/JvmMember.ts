@@ -25,7 +25,7 @@ export type JvmRelease = '0.8.2.2' | '0.10.2.2' | '1.1.1';
 export type JvmMemberOptions = MemberSubscription & {
   readonly zookeeperConnect: string;
   readonly group: string;
-  /** Default '0.8.2.2', which can read from brokers of every release. */
+  /** The Kafka release to take the connector from. Default: '0.8.2.2', which can read from all later brokers. */
   readonly release?: JvmRelease;
   /** Settings of the consumer, such as "consumer.id". */
   readonly properties?: Readonly<Record<string, string>>;
@@ -51,7 +51,7 @@ type JvmEvent =
 
 let started = 0;
 
-/** Kafka's original Scala connector as a member of a group, in a separate JVM. */
+/** Runs Kafka's original Scala connector in a separate JVM, as a member of a group. */
 export class JvmMember implements AsyncDisposable {
   /** The delivered messages, in the order of delivery. */
   readonly messages: JvmMessage[] = [];
@@ -133,7 +133,7 @@ export class JvmMember implements AsyncDisposable {
     return [...this.#chunks.values()];
   }
 
-  /** The metric OwnedPartitionsCount, which is 0 during a rebalance. */
+  /** Reads the connector's JMX metric OwnedPartitionsCount, which is 0 during a rebalance. */
   async ownedCount(): Promise<number> {
     const before = this.#ownedCounts.length;
     this.#jvm.writeLine('ownedCount');

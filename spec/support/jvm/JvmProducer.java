@@ -8,13 +8,15 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * A producer that is controlled by lines on stdin: JvmProducer SENDER PROPERTY=VALUE...
+ * Runs a producer that is controlled by commands on stdin. SENDER is the class OldSender or NewSender.
+ * Usage: JvmProducer SENDER PROPERTY=VALUE...
  *
- * "send TOPIC PARTITION COUNT" is followed by COUNT lines with one message each. Their fields are separated by tabs:
- * timestamp, key, value, then a name and a value for each header. Bytes are in base64, "-" is null. The response has
- * one item "OFFSET TIMESTAMP" per message. For "fill TOPIC PARTITIONS COUNT VALUE_BYTES KEYS", the program generates
- * the messages (see Filling.java). "begin", "commit" and "abort" are the steps of a transaction. When stdin ends, the
- * program exits immediately.
+ * "send TOPIC PARTITION COUNT" is followed by COUNT lines with one message each. A message has these tab-separated
+ * fields: timestamp, key, value, then a name and a value for each header. Bytes are in base64, and "-" stands for null.
+ * The response has one item "OFFSET TIMESTAMP" per message.
+ *
+ * "fill TOPIC PARTITIONS COUNT VALUE_BYTES KEYS" sends messages that the program generates itself (see Filling.java).
+ * "begin", "commit" and "abort" control a transaction. When stdin ends, the program exits immediately.
  */
 public final class JvmProducer {
   private static final BufferedReader IN =

@@ -61,9 +61,10 @@ const FILL_LIMIT_MS = 600_000;
 const FIRST_NEW = '0.8.2.2';
 
 /**
- * The default settings of KafkaProducer. "linger.ms" is so long that the producer sends only when it is flushed, so the
- * messages of one send() become one batch, unless they exceed "batch.size". Kafka 0.8.2 has no flush(), so for that
- * release `newProperties` sets a short "linger.ms", just long enough to collect the messages of one send().
+ * The settings that KafkaProducer gets unless a spec overrides them. "linger.ms" is so long that the producer sends
+ * only when it is flushed. The messages of one send() therefore become one batch, unless they exceed "batch.size".
+ * Kafka 0.8.2 has no flush(), so for that release `newProperties` sets a short "linger.ms", just long enough to collect
+ * the messages of one send().
  */
 const NEW_DEFAULTS = {
   acks: 'all',
@@ -131,7 +132,7 @@ export class JvmProducer implements AsyncDisposable {
     await producer.fill(options);
   }
 
-  /** Resolves with the results from the brokers when all in-sync replicas have the messages. */
+  /** Sends the messages, and resolves with their offsets and timestamps once all in-sync replicas have stored them. */
   async send(topic: string, partition: number, messages: readonly JvmOutgoing[]): Promise<JvmSent[]> {
     const command = [`send ${topic} ${partition} ${messages.length}`, ...messages.map(lineOf)].join('\n');
     if (isOld(this.#options)) return this.#sendByOld(topic, partition, messages.length, command);

@@ -87,7 +87,7 @@ const NOISE = [
  */
 export class RegexGenerator {
   readonly #draw: Draw;
-  /** The number of group names so far. Names must be unique within a regex. */
+  /** Counts the named groups in the current regex, so that each group gets a unique name. */
   #names = 0;
 
   constructor(seed: number) {

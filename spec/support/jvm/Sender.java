@@ -1,7 +1,7 @@
 import java.util.List;
 import java.util.Properties;
 
-/** The interface between JvmProducer and the producers of the Kafka releases. */
+/** A common interface over the producer APIs of different Kafka releases. JvmProducer sends through it. */
 interface Sender {
   void open(Properties properties) throws Exception;
 
@@ -38,7 +38,7 @@ interface Sender {
     }
   }
 
-  /** The broker's result for a message. Values that the producer does not report are -1. */
+  /** The offset and timestamp that the broker gave a message. Each is -1 if the producer does not report it. */
   final class Sent {
     final long offset;
     final long timestamp;

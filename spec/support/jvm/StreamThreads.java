@@ -6,8 +6,8 @@ import kafka.javaapi.consumer.ConsumerConnector;
 import scala.Tuple2;
 
 /**
- * Finds the thread id of a stream, which the API does not expose. The connector keeps the queues of its streams by
- * topic and thread id, so this class looks for the queue from which the stream reads.
+ * Finds the thread id of a stream, which the API does not expose. The connector has a private map from topic and thread
+ * id to each stream's queue, so this class searches that map for the stream's queue.
  */
 final class StreamThreads {
   private final ConsumerConnector connector;

@@ -3,13 +3,16 @@ import { CONFIG_TABLE } from '../../../lib/config/configTable';
 import type { SharedName } from './configGetters';
 import { FOREIGN_DIGIT, SERVERS, type Properties } from './configInputs';
 
-/** The releases whose ConsumerConfig is compared. */
+/** The Kafka releases whose Scala ConsumerConfig the specs compare with our connector's config parsing. */
 export const CONFIG_RELEASES = ['0.8.2.2', '0.10.2.2', '1.1.1'] as const;
 export type ConfigRelease = (typeof CONFIG_RELEASES)[number];
 
 export type DifferenceKind = 'ours refuses' | 'the JVM refuses' | 'another value';
 
-/** An intended difference between our config and the JVM's, with its reason and the properties that cause it. */
+/**
+ * An intended difference between how our connector and the Scala ConsumerConfig treat the same properties. `why` gives
+ * the reason, and `where` returns true for the properties that trigger the difference.
+ */
 export interface KnownDifference {
   readonly kind: DifferenceKind;
   readonly why: string;

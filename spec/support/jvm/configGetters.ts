@@ -1,6 +1,6 @@
 /**
- * The getters of the JVM's ConsumerConfig, for the properties that our connector also supports. 0.8.2 has no getter for
- * fetch.max.bytes.
+ * Maps each property that both our connector and the Scala connector support to its getter in the Scala ConsumerConfig.
+ * Kafka 0.8.2 has no getter for fetch.max.bytes.
  */
 export const CONFIG_GETTERS = {
   'group.id': 'groupId',
@@ -34,5 +34,5 @@ export const CONFIG_GETTERS = {
   'partition.assignment.strategy': 'partitionAssignmentStrategy',
 } as const;
 
-/** The name of a property that both our connector and the JVM's support. */
+/** The name of a property that both our connector and the Scala connector support. */
 export type SharedName = keyof typeof CONFIG_GETTERS;

@@ -9,12 +9,16 @@ export const REQUIRED: Properties = { 'group.id': 'g', 'zookeeper.connect': 'h1:
 
 const NAMES = Object.keys(CONFIG_GETTERS) as SharedName[];
 
-/** Returns the properties of this type that both our connector and the JVM's support. */
+/**
+ * Returns the names of the properties that have this type and that both our connector and the Scala connector support.
+ */
 export function namesOf(type: Setting['type']): SharedName[] {
   return NAMES.filter((name) => CONFIG_TABLE[name].type === type);
 }
 
-/** Returns one config for each pair of a name and a value. Each also has the required properties. */
+/**
+ * Returns one config for each combination of a name and a value. Every config also contains the `REQUIRED` properties.
+ */
 export function eachWith(names: readonly SharedName[], values: readonly string[]): Properties[] {
   return names.flatMap((name) => values.map((value) => ({ ...REQUIRED, [name]: value })));
 }

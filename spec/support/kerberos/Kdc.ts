@@ -85,7 +85,7 @@ export class Kdc {
     return keytab;
   }
 
-  /** A JAAS entry with the keytab of a principal, for a server or a client. */
+  /** Returns a JAAS entry with which a server or a client logs in as the principal `name`, using its keytab. */
   async loginModule(name: string): Promise<string> {
     const options = `useKeyTab=true storeKey=true keyTab="${await this.keytab(name)}" principal="${name}@${REALM}"`;
     return `com.sun.security.auth.module.Krb5LoginModule required ${options};`;
@@ -103,7 +103,7 @@ export class Kdc {
     return this.#run('kadmin.local', ...command);
   }
 
-  /** Writes a file that is removed with the KDC, and returns its path. */
+  /** Writes a temporary file and returns its path. The file is removed when the KDC stops. */
   async file(name: string, text: string): Promise<string> {
     await writeFile(this.#pathOf(name), text);
     return this.#pathOf(name);
@@ -135,7 +135,9 @@ export class Kdc {
   }
 }
 
-/** A krb5.conf for a KDC at this port of 127.0.0.1, with TCP and without DNS. */
+/**
+ * Returns the text of a krb5.conf that makes clients use the KDC at 127.0.0.1:`port`, over TCP and without DNS lookups.
+ */
 export function clientProfile(port: number): string {
   return `[libdefaults]
   default_realm = ${REALM}

@@ -11,8 +11,8 @@ const LIMIT = { timeoutMs: 500_000 };
 
 /**
  * Installs the npm package `kerberos` outside the project's node_modules, so that `npm ci` needs no compiler. Returns
- * the folder for NODE_PATH. The package is compiled here, because its install script would download a binary from
- * GitHub.
+ * the folder to put in NODE_PATH. This function compiles the package from source instead of running its install script,
+ * which would download a binary from GitHub.
  */
 export async function installKerberos(): Promise<string> {
   const installed = await buildOnce(path.join(CACHE, 'kerberos', VERSION), async (folder) => {

@@ -3,8 +3,8 @@ import java.lang.reflect.Constructor;
 import java.util.Properties;
 
 /**
- * One kafka.server.KafkaServer, whose constructor has different parameters in almost every release. If the settings
- * contain process.roles, it is a kafka.server.KafkaRaftServer.
+ * Starts and stops one broker: a kafka.server.KafkaServer, or a KafkaRaftServer if the settings contain process.roles.
+ * The broker is created by reflection, because the constructor has different parameters in almost every release.
  */
 final class Broker {
   /** The broker's properties file, which is read at each start. */

@@ -20,14 +20,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
 
 /**
- * A complete cluster in one JVM: the ZooKeeper servers and brokers whose settings are in DIRECTORY
- * (zookeeper-N.properties, broker-N.properties). It uses only reflection, so the same classes run with the jars of any
- * Kafka release from 0.8.1 to 4.4.
+ * Runs a complete cluster in one JVM. The only argument is a folder with one settings file for each ZooKeeper server
+ * and broker (zookeeper-N.properties, broker-N.properties). Kafka and ZooKeeper are called only by reflection, so the
+ * same classes run with the jars of any Kafka release from 0.8.1 to 4.4.
  *
  * Commands are lines on stdin, one at a time: "start" (all brokers), "stop N", "start N" (one broker), "zkstop N",
- * "zkstart N", "sessions", "expire 0xID", "drop 0xID", "quit". The response on stdout is any number of lines "> item
- * ...", then one line "> ok ..." or "> failed ...". After the start of the ZooKeeper servers, the same lines are
- * written without a command. When stdin ends, the JVM exits immediately and removes DIRECTORY, so nothing is left if
+ * "zkstart N", "sessions", "expire 0xID", "drop 0xID", "quit". The response on stdout is any number of "> item ..."
+ * lines, then one "> ok ..." or "> failed ..." line. The program starts the ZooKeeper servers by itself, and reports
+ * the outcome in the same way. When stdin ends, the JVM removes the folder and exits immediately, so nothing is left if
  * the parent process is killed.
  */
 public final class ClusterMain {
@@ -111,7 +111,8 @@ public final class ClusterMain {
     try (Stream<Path> paths = Files.walk(directory)) {
       paths.sorted(Comparator.reverseOrder()).forEach(path -> path.toFile().delete());
     } catch (IOException | RuntimeException gone) {
-      // Running brokers create and delete files meanwhile. The operating system cleans up what is left here.
+      // The walk can fail because running brokers still create and delete files. Any remaining files are in the
+      // temporary folder, which the operating system cleans up.
     }
   }
 

@@ -3,11 +3,11 @@ import java.io.PrintStream;
 import java.security.MessageDigest;
 import java.util.Base64;
 
-/** Prepares the data folder of a KRaft broker, which does not start with an empty one. */
+/** Formats the data folder of a KRaft broker, because such a broker refuses to start with an unformatted folder. */
 final class KraftStorage {
   private KraftStorage() {}
 
-  /** Formats the broker's data folder, unless it is already formatted with any cluster id. */
+  /** Formats the broker's data folder. A folder that is already formatted is left alone, whatever its cluster id is. */
   static void format(File settings) throws Exception {
     if (new File(ClusterMain.load(settings).getProperty("log.dirs"), "meta.properties").exists()) return;
     String[] arguments = {"format", "--config", settings.getPath(), "--cluster-id", clusterId(settings)};

@@ -1,4 +1,4 @@
-/** The responses to the process that controls this program: any number of items, then one line with the outcome. */
+/** Prints responses for the parent process. A response is any number of "item" lines, then an "ok" or "failed" line. */
 final class Responses {
   private Responses() {}
 
@@ -19,7 +19,7 @@ final class Responses {
     }
   }
 
-  /** Prints a response line with the prefix "> ", because brokers and clients also write to stdout. */
+  /** Prints a response line. The prefix "> " tells it apart from the lines that brokers and clients write to stdout. */
   static void say(String line) {
     synchronized (System.out) {
       System.out.println("> " + line);

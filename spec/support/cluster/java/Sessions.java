@@ -14,8 +14,8 @@ final class Sessions {
   private Sessions() {}
 
   /**
-   * One line per connected session. Its fields, separated by tabs, are the id, the timeout in ms, and the paths of its
-   * ephemeral nodes.
+   * Returns one line per connected session, with these tab-separated fields: the session id, the timeout in ms, and the
+   * paths of the session's ephemeral nodes.
    */
   static List<String> list() throws JMException {
     List<String> sessions = new ArrayList<>();
@@ -50,7 +50,9 @@ final class Sessions {
     }
   }
 
-  /** Returns the beans of all connections: those that are named below "Connections" and have a session id. */
+  /**
+   * Returns the JMX beans of all client connections. Such a bean has "Connections" in its name and has a session id.
+   */
   private static List<ObjectName> beans() throws JMException {
     List<ObjectName> connections = new ArrayList<>();
     for (ObjectName name : BEANS.queryNames(new ObjectName("org.apache.ZooKeeperService:*"), null)) {

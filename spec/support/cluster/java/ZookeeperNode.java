@@ -71,7 +71,10 @@ final class ZookeeperNode {
     }
   }
 
-  /** Whether the server processes requests. It opens its port earlier, so this sends the command "srvr". */
+  /**
+   * Whether the server is ready to process requests. The port opens before the server is ready, so this method asks the
+   * server with the four-letter command "srvr".
+   */
   private boolean serves() {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress("127.0.0.1", port), 500);

@@ -15,7 +15,7 @@
       <artifactId>kafka_2.11</artifactId>
       <version>0.11.0.3</version>
     </dependency>
-    <!-- Java has no javax.xml.bind of its own since version 11. -->
+    <!-- This Kafka release needs javax.xml.bind, which was removed from the JDK in Java 11. -->
     <dependency>
       <groupId>javax.xml.bind</groupId>
       <artifactId>jaxb-api</artifactId>

@@ -15,7 +15,7 @@
       <artifactId>kafka_2.13</artifactId>
       <version>4.4.0</version>
     </dependency>
-    <!-- kafka-consumer-groups, without the libraries of the other tools. -->
+    <!-- Provides the kafka-consumer-groups tool. Its dependencies are excluded, as only other tools need them. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
