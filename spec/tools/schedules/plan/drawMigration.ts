@@ -11,8 +11,8 @@ import {
 } from './Schedule';
 
 /**
- * The most members that the extra faults of a migration may kill. The ordinary faults leave three members alive, so at
- * least one member survives.
+ * The faults that this file generates kill at most this many members. A schedule's other faults leave three members
+ * alive, so at least one member survives.
  */
 const MAX_KILLS = 2;
 /**
@@ -54,7 +54,8 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
       waitMs: kind !== 'finish' && draw.chance(0.3) ? group.sessionMs : null,
       isKilled: draw.chance(kind === 'finish' ? 0.5 : 0.15),
       startMs,
-      // With `isKilled`, the command is killed after this time, which is at most about as long as a command takes.
+      // If `isKilled` is set, the command is killed after `forMs`. The upper bound is about the time that a command
+      // needs to finish.
       forMs: draw.number(10 + 40 * frameMs),
       ...(trigger && { trigger }),
     });

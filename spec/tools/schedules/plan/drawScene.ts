@@ -65,9 +65,9 @@ const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
 const LOOP_CYCLE = 13;
 
 /**
- * The scenes that are not in `LOOP_KINDS`. Seeds that get no loop scene cycle through this list. Keep its length
- * coprime with the step of every `Series` in scheduleOf.ts, so that playing only every nth seed still covers every
- * scene.
+ * Seeds that get no scene from `LOOP_KINDS` cycle through these remaining scenes. A run may play only every nth seed,
+ * where n is the `step` of a `Series` in scheduleOf.ts. Keep the length of this list coprime with every such step, so
+ * that those runs still cover every scene.
  */
 const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
@@ -110,8 +110,8 @@ function slowTimings({ membership, hasConsumerProtocol = false }: GroupPlan): Se
 export function drawScene(draw: Draw, seed: number): Scene {
   const kind = LOOP_KINDS.at((seed % LOOP_CYCLE) - LOOP_CYCLE) ?? KINDS[seed % KINDS.length] ?? 'replay';
   const [groups, releases] = CASTS[kind];
-  // Every second "replay" scene uses default settings and `forEachBatch`, a combination in which a bug can block the
-  // event loop with a busy loop.
+  // In odd seeds, the "replay" scene uses default settings and `forEachBatch`. This combination is aimed at bugs that
+  // block the event loop by spinning.
   const isAimed = kind === 'replay' && seed % 2 === 1;
   const name = isAimed ? 'zookeeper' : draw.one(groups);
   const kafka = name === 'consumer' ? '4' : draw.one(releases);
@@ -157,8 +157,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
     expectsTimestamps: isSince(kafka, '0.10.2'),
     settings,
   };
-  // Some scenes must have only one member. A second member could be assigned a partition that has no stored offset, and
-  // whose position only the first member knows.
+  // Some scenes must have only one member, because a partition may have no committed offset. If a second member took
+  // over that partition, it would not know how far the first member had read.
   const mayBeTwo =
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;

@@ -30,9 +30,9 @@ export function withFailingWork(draw: Draw, schedule: Schedule): Schedule {
 }
 
 /**
- * Whether this member's handler may be made to fail. Members that end their loops or use `markProcessed` are excluded:
- * the checker could not tell a retry from a duplicate delivery if the loop ends before the retry, or if the retry gets
- * only the rest of a batch.
+ * Whether the test may make this member's handler throw, which causes a retry. The checker must be able to tell that
+ * retry from a duplicate delivery. That rules out members that end their loops early, possibly before the retry. It
+ * also rules out members that use `markProcessed`, because their retry gets only the rest of the batch.
  */
 function mayFail({ loop, habits }: MemberPlan): boolean {
   return loop.startsWith('forEach') && !habits.endsLoops && !habits.marks;

@@ -24,7 +24,8 @@ export function withBacklog(draw: Draw, schedule: Schedule, turn: number): Sched
   if (model === undefined) return schedule;
   const name = 'm99';
   const loop = LOOPS[turn % LOOPS.length] ?? 'for await';
-  // With these partition counts, some of the backlog's brokers also lead an idle partition, and others do not.
+  // With these partition counts, some brokers lead partitions of both topics, and others lead only partitions of
+  // `BACKLOG_TOPIC`.
   const topics = { [BACKLOG_TOPIC]: draw.between(3, 4), [IDLE_TOPIC]: draw.between(1, 2) };
   const reader: MemberPlan = {
     ...model,

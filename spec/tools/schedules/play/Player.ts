@@ -152,7 +152,7 @@ export class Player {
     const { plan, topics } = model;
     await this.#shutDown();
     await this.#probe(topics);
-    // Static members stay in the group for a session timeout.
+    // Wait for the sessions of stopped static members to time out. Until then, they stay in the group.
     await sleep(1.5 * sessionMs);
     const name = 'm0';
     this.#join({
@@ -172,7 +172,7 @@ export class Player {
   async #readBacklog({ reader, topics }: Backlog): Promise<void> {
     const { sessionMs } = this.#rules;
     for (const [topic, partitions] of Object.entries(topics)) await this.#grow(topic, partitions);
-    // Static members stay in the group for a session timeout.
+    // Wait for the sessions of stopped static members to time out. Until then, they stay in the group.
     await sleep(1.5 * sessionMs);
     this.#join(reader);
     await sleep(sessionMs);
@@ -184,8 +184,8 @@ export class Player {
   async #playFault(planned: Fault, id: number): Promise<void> {
     const fault = await triggered(planned, this.#journal, this.#healing.signal);
     if (fault === null) return;
-    // Skip the fault if the member is already gone. That can happen because faults that wait for a migration phase run
-    // at unplanned times: such a fault may have killed the member early, or this fault may itself be running late.
+    // Skip a `kill` or `leave` if the member is already gone. Faults that wait for a migration phase run at
+    // unpredictable times, so two faults that end the same member can run in either order.
     if ((fault.kind === 'kill' || fault.kind === 'leave') && !this.#member(fault).isLive) return;
     const play = async (): Promise<void> => {
       this.#journal.record({ type: 'fault', id, fault });

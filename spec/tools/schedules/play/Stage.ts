@@ -20,7 +20,8 @@ const LIMIT_MS = 180_000;
 const POLL_MS = 100;
 
 /**
- * Thrown to end a scene whose group makes no progress. The seed then fails, because `until` has also recorded `stuck`.
+ * `Stage.until` throws this error to end the scene when a wait times out. It first records a `stuck` event, which makes
+ * the seed fail.
  */
 export class Stuck extends Error {}
 

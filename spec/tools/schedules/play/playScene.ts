@@ -30,8 +30,8 @@ const OLD_MESSAGES = 5;
 /** How long a fetch can be in flight: the larger default of `fetch.wait.max.ms`, plus network latency. */
 const LONGEST_FETCH_MS = 600;
 /**
- * How long a member waits before it commits an unchanged offset again to keep it from expiring, if the partition is
- * still delivering messages. The scene "other client" waits longer than this to trigger such a commit.
+ * A member commits unchanged offsets again to keep them from expiring. For a partition that is still delivering
+ * messages, the member first waits this long. The scene "other client" waits longer, to trigger such a commit.
  */
 const PATIENCE_MS = 15 * 60_000;
 
@@ -144,8 +144,9 @@ async function offsetsDeletedInAStop(stage: Stage): Promise<void> {
 }
 
 /**
- * The members remove the topic's streams, an operator deletes its offsets, and the members add the streams again. In
- * most seeds the topic is created after the members have started, so they had to read it from its first message.
+ * The members read a topic and then remove their streams for it. An operator deletes the group's offsets for the topic,
+ * and the members add the streams again. In about 70% of seeds, the scene begins by creating the topic while the
+ * members are already running, so that their first read starts at its first message.
  */
 async function offsetsDeletedInARun(stage: Stage): Promise<void> {
   if (stage.draw.chance(0.3)) await begin(stage);
@@ -233,8 +234,8 @@ async function otherClient(stage: Stage): Promise<void> {
   const extraMs = scene.isQuiet && scene.group.membership === 'zookeeper' ? PATIENCE_MS : 0;
   for (const isLong of [true, false]) {
     const sinceMs = nowMs();
-    // Wait for the member to renew an offset. The next renewal begins `RENEWAL_MS` later, so write a message at about
-    // that time.
+    // Wait until the member renews an offset (commits it again so that it does not expire). The next renewal begins
+    // `RENEWAL_MS` later. Write a message at about that time, so that it races with the renewal.
     await stage.until('an offset has been renewed', (history) =>
       history.all('commit').some(({ atMs }) => atMs > sinceMs),
     );
@@ -299,7 +300,10 @@ async function addressesSwapped(stage: Stage): Promise<void> {
   await stage.pass();
 }
 
-/** The coordinator is cut off from its cluster, and goes on coordinating a busy or idle group. Then a member joins. */
+/**
+ * The coordinator is cut off from the other brokers, but still acts as the group's coordinator. In about half of the
+ * seeds, messages are written meanwhile. Then a new member joins, unless the scene uses `membership: 'none'`.
+ */
 async function coordinatorDeposed(stage: Stage): Promise<void> {
   const { draw, scene, servers } = stage;
   await stage.start();

@@ -27,8 +27,8 @@ export interface Result {
   readonly error: string | null;
   readonly deliveries: number;
   /**
-   * Whether the group had settled two session timeouts after the faults, without the extra time that real servers are
-   * allowed.
+   * Whether the group had settled at the first check, two session timeouts after the faults ended. On real servers, a
+   * group that settles later can still pass, but does not count as punctual.
    */
   readonly isPunctual: boolean;
   /** How often each noteworthy situation occurred in this seed, by name. `--situations` prints these counts. */

@@ -3,9 +3,9 @@ import { isCommand, type Fault } from '../plan/Schedule';
 import type { Journal } from './Journal';
 
 /**
- * A fault's trigger can wait for a number of writes (`afterWrites`). Only these kinds of write count, all of which are
- * recorded by the proxies. Do not add events that a member records itself, because the simulation would then run the
- * fault inside that member's process.
+ * The event types that count towards `Trigger.afterWrites`, the number of writes that a fault waits for. List only
+ * events that the test proxies record. If an event recorded by a member triggered a fault, the fault's code would run
+ * inside that member's simulated process.
  */
 const WRITES: readonly Fact['type'][] = ['commit', 'owner node', 'registration', 'state written'];
 

@@ -2,8 +2,8 @@ import { nowMs, STALL_MS, type Stall } from '../check/History';
 
 const LOOK_MS = 25;
 /**
- * A stall is detected by adding up the delays of this many consecutive event loop turns, because a test proxy needs
- * that many turns to forward a request and its response.
+ * `watchStalls` compares the total duration of this many consecutive timer intervals with `STALL_MS`. A test proxy
+ * needs this many event loop turns to forward a request and its response, so their delays add up.
  */
 const TURNS = 4;
 

@@ -71,7 +71,8 @@ export class SimulatedNames {
     const fails = isKnown && this.#draw.chance(0.25);
     this.#record({ type: 'look-up', host, delayMs, fails, overlaps: this.#running.has(host) });
     this.#running.add(host);
-    // Post an event instead of starting a timer. A look-up cannot be cancelled, so it must not count as a leak.
+    // Use `post` instead of `setTimeout`, because the leak check reports pending timers. A member cannot cancel a DNS
+    // look-up, so a pending look-up must not count as a leak.
     this.#simulation.post(this.#simulation.current, delayMs, () => {
       this.#running.delete(host);
       this.#answered.add(host);

@@ -49,8 +49,8 @@ export interface SimulatedEvent {
 }
 
 /**
- * A simulated event loop whose clock jumps to the next event. As in Node, all promise callbacks run before the next
- * event, so they count as part of the process that the current event belongs to.
+ * A simulated event loop whose clock jumps to the next event. Each event belongs to one simulated process. As in Node,
+ * the promise callbacks that an event triggers all run before the next event, so they run in that same process.
  */
 export class Simulation {
   nowMs = 1_000;

@@ -10,8 +10,8 @@ type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'h
 };
 
 /**
- * The brokers of the clusters that are starting. The patch of `start` below captures them, because this file needs
- * their logs and offset stores, which `EmbeddedCluster` does not expose.
+ * The `EmbeddedKafka` of each cluster that is starting, captured by the patch of `EmbeddedKafka.prototype.start` below.
+ * This file needs the brokers' logs and offset stores, which `EmbeddedCluster` does not expose.
  */
 const starting: EmbeddedKafka[] = [];
 const startBrokers = Reflect.get(EmbeddedKafka.prototype, 'start');
