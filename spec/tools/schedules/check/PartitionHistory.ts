@@ -59,8 +59,8 @@ export interface Delivery extends EntryOf<'delivered'> {
 
 export interface Commit extends EntryOf<'commit'> {
   /**
-   * Whether a migration made this commit, either to copy the offset between ZooKeeper and Kafka, or to clear the
-   * migration phase that it had stored in the offset's metadata.
+   * Whether this commit is part of a migration between ZooKeeper and the group coordinator. Such a commit either copies
+   * the offset between ZooKeeper and Kafka, or removes the migration phase from the offset's metadata.
    */
   readonly isCopy: boolean;
 }

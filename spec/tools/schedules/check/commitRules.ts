@@ -108,8 +108,8 @@ function passesPositionAfterSeek(partition: PartitionHistory, { member, offset, 
 }
 
 /**
- * Returns the partition's history without the messages that were processed or skipped after the member lost the
- * partition (at the end of `lost`). A commit that the member sends on its lost session must not include them.
+ * Returns the partition's history without the messages that were processed or skipped after the ownership `lost` ended.
+ * The former owner may still commit on its old ZooKeeper session, but that commit must not cover those messages.
  */
 function workBeforeLoss(partition: PartitionHistory, lost: Ownership): PartitionHistory {
   const deliveries = partition.deliveries.filter((one) =>
@@ -184,8 +184,8 @@ export function missingCommit(
   byMs: number,
 ): number | null {
   const stored = partition.commits.filter((one) => one.arrivedMs <= byMs && one.outcome === 'stored');
-  // Ignore all but the last commit from before this ownership. Earlier commits may be higher, because a seek can lower
-  // the stored offset.
+  // Of the commits from before this ownership, use only the last one. Older commits may have higher offsets that no
+  // longer apply, because a seek can lower the stored offset.
   const first = Math.max(
     0,
     stored.findLastIndex(({ atMs }) => atMs < owner.fromMs),

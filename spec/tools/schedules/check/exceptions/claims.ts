@@ -9,8 +9,9 @@ import { disappearedNode } from './readers';
 
 /**
  * After a failed attempt to claim partitions, allows a member to keep the owner znodes of partitions that it does not
- * read. The member must have had a fault during that attempt, or up to one session timeout earlier. A fault can also
- * fail the requests that delete the znodes or read the offsets, and the next attempt sends those requests again.
+ * read, if a fault affected the member during the attempt or up to one session timeout earlier. The fault may have
+ * prevented the member from deleting the znodes or reading the offsets. The member retries those requests in its next
+ * attempt.
  * See docs/guide/zookeeper-groups.md#the-five-steps-of-a-rebalance.
  */
 export const claimFailedDuringFault = exception((history, member: string, { fromMs, toMs }: Period) =>
@@ -18,8 +19,8 @@ export const claimFailedDuringFault = exception((history, member: string, { from
 );
 
 /**
- * Allows a cooperative member not to read a partition that it has just claimed, if the schedule has deleted the owner
- * znode that the member created for that claim. The member has then lost the partition.
+ * Allows a cooperative member not to read a partition that it has just claimed, if an injected fault has deleted the
+ * member's new owner znode. Without that znode, the member no longer owns the partition.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */
 export const claimedNodeDisappeared = exception(

@@ -69,9 +69,9 @@ export const finishDeletesOffsets = exception(
 );
 
 /**
- * Allows a member to commit after it has reported the partition as lost, if the commit is conditional on the member's
- * old ZooKeeper session. The member has given up on that session, and the commit succeeds only if the session is in
- * fact still alive. In that case, the session's owner znode has kept other members from taking the partition.
+ * Allows a member to commit after it has given up on its ZooKeeper session and reported the partition as lost. The
+ * commit must be a conditional write that succeeds only if that session is in fact still alive. This is safe, because a
+ * live session still holds the owner znode, so no other member can have taken the partition.
  * See docs/reference/delivery.md#lost-session.
  */
 export const commitThroughLostSession = exception(
@@ -93,7 +93,8 @@ export function lostOwnershipOf(
   if (!isConditional || isCopy || membership === 'none' || commits !== 'automatic') return undefined;
   const owner = lastOwnership(ownerships, member, sentMs);
   if (owner?.end !== 'lost' || owner.side !== 'zookeeper' || owner.toMs > sentMs) return undefined;
-  // The commit must not be stored once the partition has another owner, unless the schedule has deleted the owner node.
+  // The commit must not be stored once the partition has another owner, unless an injected fault has deleted the
+  // sender's owner znode.
   const hasSuccessor = ownerships.some(({ fromMs }) => fromMs > owner.fromMs && fromMs < arrivedMs);
   const isTooLate = outcome === 'stored' && hasSuccessor && !disappearedNode(history, commit, arrivedMs);
   return isTooLate ? undefined : owner;
@@ -139,21 +140,22 @@ export const commitsOverlap = exception(
 export const offsetWasDeletedWithTopic = exception(
   (history, before: Commit, { partition, sentMs }: Commit) => {
     const rewrite = history.rewriteOf(partition);
-    // This also covers a position in the old topic, because `positionIsInOldLog` has replaced such positions with 0.
+    // Testing for 0 also covers a commit of a position in the deleted topic, because `RewrittenLog.remaining` has
+    // already replaced such offsets with 0.
     return before.offset === 0 && rewrite?.cause === 'recreation' && rewrite.atMs < sentMs;
   },
 );
 
 /**
- * Allows the commit `lower` to take the stored offset back as far as a seek's target, even though the higher commit
- * `before` was also sent after the seek. A seek cancels neither the commit in flight nor the commit queued behind it.
- * So the first two offsets that are sent after the seek has resolved may still be positions from before the seek. The
- * offset of `before` must be one of those two.
+ * Allows the commit `lower` to reduce the stored offset, but not below a seek's target, if the previous commit `before`
+ * may contain a position from before the seek. A seek cancels neither the commit in flight nor the one queued behind
+ * it. So `before` qualifies if its offset is one of the first two distinct offsets sent after the seek resolved.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const commitQueuedBeforeSeek = exception(
   (_history, { commits }: PartitionHistory, seek: Seek, before: Commit, lower: Commit) => {
-    // A queued commit is always sent before the ownership ends. Only a migration's copy of its offset can come later.
+    // The member that made the seek sends any queued commit before it gives up the partition. But a migration may
+    // commit the same offset again later, for example to copy it between ZooKeeper and Kafka.
     const mayHaveWaited = before.isCopy || before.sentMs <= (seek.ownership?.toMs ?? 0);
     if (!mayHaveWaited || lower.offset < seek.position) return false;
     const later = commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
@@ -162,10 +164,9 @@ export const commitQueuedBeforeSeek = exception(
 );
 
 /**
- * Allows the commit `lower` to lower the stored offset, if the application called `commitOffsets` with exactly that
- * offset before a seek, and the call was still pending when the seek resolved. A member normally ignores a request to
- * commit a lower offset, but obeys it after a seek. `lower` must still not overwrite an offset that the application
- * asked for after the seek.
+ * Allows the commit `lower` to reduce the stored offset if it comes from a `commitOffsets` call that was still pending
+ * when a seek resolved. A member normally ignores a request to commit a lower offset, but obeys it after a seek. This
+ * does not apply if the application asked for the overwritten commit, `before`, only after the seek.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: Commit, lower: Commit) => {
@@ -180,9 +181,9 @@ export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: 
 });
 
 /**
- * Allows the automatic commit `lower` to take the stored offset back even further than a seek's target. `lower` must
- * directly follow a commit that was in flight during the seek. It may then have been queued behind that commit, with a
- * position from before the seek.
+ * Allows the automatic commit `lower` to reduce the stored offset to below a seek's target, if `lower` was sent right
+ * after a commit that was in flight during the seek. In that case, `lower` may have been queued behind that commit, and
+ * may still contain a position from before the seek.
  * See "one that is waiting behind it" in docs/reference/offsets.md#overlapping-commits.
  */
 export const automaticCommitWaitedForSeek = exception(
@@ -194,8 +195,8 @@ export const automaticCommitWaitedForSeek = exception(
 );
 
 /**
- * After a seek in either direction, allows a commit to take the stored offset back even further than the seek's target,
- * if the application has asked to commit exactly that offset.
+ * After a forward or backward seek, allows a commit to reduce the stored offset to below the seek's target, if the
+ * application has asked to commit exactly that offset.
  * See "even with a lower offset" in docs/reference/offsets.md#overlapping-commits.
  */
 export const applicationLowersOffsetAfterSeek = exception((history, lower: Commit) =>
@@ -213,8 +214,9 @@ export const messagesWereProcessedBeforeSeek = exception(
 );
 
 /**
- * With manual commits, allows a seek to lower a stored offset even if that offset was renewed after the seek. A renewal
- * commits the stored offset again so that it does not expire, regardless of the member's position.
+ * With manual commits, allows the stored offset to go back because of a seek, even if the old, higher offset was
+ * committed again after the seek. A member repeats the stored offset in this way to keep it from expiring, regardless
+ * of the member's current position.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');

@@ -16,7 +16,7 @@ export function mayBeDelayedCommit(history: History, partition: PartitionHistory
     return true;
   if (history.rules.membership === 'coordinator' || isMarked)
     return abandonedCommitOfCurrentOwner(history, partition, commit);
-  // The sender is not a member at the coordinator, so the coordinator cannot check that it still owns the partition.
+  // The sender has not joined the coordinator's group, so the coordinator cannot check who owns the partition.
   return (
     abandonedCommitOfNonMember(history, commit) ||
     commitOutlastsOwnership(history, partition, commit) ||
@@ -26,7 +26,7 @@ export function mayBeDelayedCommit(history: History, partition: PartitionHistory
 }
 
 /**
- * Allows a member's commit to Kafka to overwrite a newer offset, if the schedule deleted that member's owner znode
+ * Allows a member's commit to Kafka to overwrite a newer offset, if an injected fault deleted that member's owner znode
  * before the commit arrived. The partition may have a new owner by then, while the member's session is still valid.
  * See docs/reference/jvm-groups.md#an-owner-node-disappears.
  */

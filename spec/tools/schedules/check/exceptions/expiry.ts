@@ -1,6 +1,7 @@
 /**
- * Cases in which the checker accepts that a stored offset expires (rule "offsets last"), and the skips and repeats that
- * follow. To prevent expiry, an owner normally renews the offset by committing it again unchanged.
+ * Cases in which the checker allows a stored offset to expire (rule "offsets last"), or allows messages to be skipped
+ * or repeated after such an expiry. To prevent expiry, an owner normally renews the offset by committing it again
+ * unchanged.
  */
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
