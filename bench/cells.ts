@@ -13,7 +13,7 @@ export const PARTITIONS = 12;
 export interface Cell {
   /** The name that --cells takes and the tables show. */
   readonly name: string;
-  /** The kinds of workload are described in throughput/markdown.ts, and 'work' in threads/markdown.ts. */
+  /** throughput/markdown.ts describes each kind of workload except 'work', which threads/markdown.ts describes. */
   readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require' | 'work';
   readonly kafka: KafkaVersion;
   readonly sizeBytes: number;
@@ -73,8 +73,8 @@ function live(partitions: number, perSecond: number, seconds: number): Cell {
 
 /** All cells. Each backlog is so large that the fastest client needs about a second to read it. */
 export const CELLS: readonly Cell[] = [
-  // The cells with live traffic run first, before the OS has gigabytes of backlogs to flush to disk. Each of these
-  // cells lasts a multiple of the commit interval of 5 s, so that each run includes the same number of commits.
+  // The cells with live traffic run first, because the other cells write gigabytes that the OS then flushes to disk.
+  // Each live cell lasts a multiple of the 5 s commit interval, so that each run includes the same number of commits.
   ...[12, 500].flatMap((partitions) => [live(partitions, 2000, 5), live(partitions, 100, 10)]),
   cell('require', 1),
   ...byCodec('tiny', { kind: 'tiny' }, [2000, 400, 800, 800, 500]),

@@ -29,8 +29,8 @@ interface Traits extends Manner {
   /** The kinds of workload (cell) on which the client can be measured. Default: BACKLOGS. */
   readonly kinds?: readonly Cell['kind'][];
   /**
-   * Narrows `kinds` further, for example by codec or Kafka release. Returns false for a cell that the client cannot
-   * read.
+   * Returns false if the client cannot read this workload (cell), for example because of its codec or Kafka release.
+   * This check applies in addition to `kinds`.
    */
   readonly supports?: (cell: Cell) => boolean;
 }

@@ -49,9 +49,8 @@ export function spreadOf(values: readonly number[]): Spread {
 }
 
 /**
- * Compares two clients: divides our figure by theirs in each round, and returns the median of these ratios. Other load
- * on the machine affects a ratio less than the figures themselves. Returns null if either client has a failed run or no
- * runs.
+ * Compares two clients by the median of their per-round ratios (`ours` / `theirs`). Other load on the machine distorts
+ * these ratios less than the raw figures. Returns null if either client has a failed run or no runs.
  */
 export function ratioOf(
   ours: readonly Run[] | undefined,

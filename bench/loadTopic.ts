@@ -12,8 +12,8 @@ const LIMIT_MS = 600_000;
  */
 const PARTITION_STEP = 3_000;
 /**
- * A producer `batch.size` with room for two messages. Getting such small batches by flushing the producer would fill
- * the topic much more slowly.
+ * This producer `batch.size` limits each batch to two messages. Flushing the producer after every two messages would
+ * have the same effect, but would fill the topic much more slowly.
  */
 const TINY_BATCH_BYTES = 310;
 const run = promisify(execFile);

@@ -23,8 +23,8 @@ export function figuresSectionOf(part: string, facts: RunFacts, report: Report):
 }
 
 /**
- * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values,
- * because they could contradict another report that shows the same figures from a different run.
+ * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values.
+ * Another report may show the same figures from a different run, and the two reports would then disagree.
  */
 export function verdictsSectionOf(
   part: string,

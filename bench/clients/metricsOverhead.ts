@@ -45,7 +45,7 @@ const LOOPS = {
 let isOn = true;
 
 function addSwitches(): void {
-  // `count` is on the hot path, so it gets its own wrapper, which V8 can inline as usual.
+  // `count` is on the hot path, so it gets a dedicated wrapper that V8 can inline, instead of the generic one below.
   const count = Reflect.get(BlockingQueue.prototype, 'count');
   BlockingQueue.prototype.count = function (...args) {
     if (isOn) count.apply(this, args);

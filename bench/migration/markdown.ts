@@ -77,7 +77,10 @@ function figureColumns(rounds: readonly SwitchFigures[]): string[] {
   ];
 }
 
-/** Lists the median time in each phase. A member can miss a short phase, which counts as 0 ms in that round. */
+/**
+ * Lists the median time spent in each migration phase. If a phase was too short for the observed member to notice, it
+ * counts as 0 ms in that round.
+ */
 function phaseColumns(rounds: readonly SwitchFigures[]): string[] {
   const phases = new Set(rounds.flatMap(({ phasesMs }) => Object.keys(phasesMs)));
   const medianMs = (phase: string): number => medianOf(rounds.map(({ phasesMs }) => phasesMs[phase] ?? 0));

@@ -25,7 +25,7 @@ export const MIGRATION = {
    */
   loadIntervalMs: 25,
   slices: 2,
-  /** How long delivery delays are measured after a switch has finished, as a baseline for comparison. */
+  /** How long the benchmark keeps measuring delivery delays after a migration has finished, to get a baseline. */
   calmMs: 1_000,
 } as const;
 

@@ -2,7 +2,7 @@ import { CELLS, isMainCell } from '../cells';
 import type { Settings } from '../clients/job';
 import type { ClientName } from '../clientTable';
 
-/** The comparison uses only the uncompressed backlogs, because some clients need minutes for each backlog. */
+/** The Node clients are compared only on uncompressed topics, because some of them need minutes to read each topic. */
 export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
 
 /** The size of the trial runs that find each client's fastest settings, as a percentage of the full message count. */
@@ -35,8 +35,8 @@ export const NODE_PEERS: readonly NodePeer[] = [
   {
     name: 'confluent',
     label: 'Confluent (Node)',
-    // The candidates override two defaults of this client: it hands 1.5 s worth of messages from librdkafka to
-    // JavaScript at once, and it stops fetching for 1 s when its queue is full.
+    // By default, this client passes 1.5 s worth of messages from librdkafka to JavaScript at once, and stops fetching
+    // for 1 s when its queue is full. The candidate settings below lower both values.
     candidates: [64, 256, 1024, 4096].map((messages) => ({
       'js.consumer.max.batch.size': messages,
       'js.consumer.max.cache.size.per.worker.ms': 1,

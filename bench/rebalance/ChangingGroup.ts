@@ -16,8 +16,8 @@ import { hasMovesSince, silencesOf, type Silences } from './silences';
 import { zookeeperOf, type Stage } from './stages';
 
 /**
- * The maximum number of attempts that `#watch` makes to measure a baseline period in which no partition changes its
- * owner.
+ * After a join or leave, `#watch` measures delivery delays in a baseline period, and starts over if a partition changes
+ * its owner during that period. This is the maximum number of attempts.
  */
 const MAX_PERIODS = 5;
 
@@ -104,8 +104,8 @@ export class ChangingGroup {
     await change();
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
-      // Measure a baseline ("calm") period after the join or leave. Make it as long as the measurement of the join or
-      // leave, because a longer period would tend to have a longer maximum delay.
+      // After the join or leave, measure a baseline ("calm") period of the same length. The lengths must match, because
+      // the maximum delay tends to grow with the length of the period.
       const calmMs = Date.now();
       const toMs = calmMs + (calmMs - fromMs);
       await delay(toMs - calmMs);

@@ -31,7 +31,7 @@ export function rebalanceChecksOf({ groups, assignor }: RebalanceFigures): Check
   ];
 }
 
-/** How much longer than usual the partitions that keep their owner pause during the change. NaN if the run failed. */
+/** The extra delivery delay that a join or leave causes on partitions that keep their owner. NaN if the run failed. */
 export function stayMsOf(run: GroupRun, change: Change): number {
   return isRed(run) ? NaN : summaryOf(run, change).longerMs.median;
 }

@@ -25,8 +25,8 @@ export interface AssignorFigures {
 type Subscription = (topics: readonly string[], index: number, draw: Draw) => readonly string[];
 
 /**
- * Creates overlapping subscriptions. The topic list is cut into one slice per member. Each member subscribes to its own
- * slice and the following slices, `members` slices in total.
+ * Creates overlapping subscriptions. The topic list is cut into one slice per member. Each member subscribes to up to
+ * `members` consecutive slices, starting with its own.
  */
 const chain =
   (members: number): Subscription =>

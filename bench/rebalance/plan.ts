@@ -1,12 +1,13 @@
 /**
- * The groups that are measured on the cluster with ZooKeeper, in this order. The eager group has no pass/fail limit, so
- * it goes first and warms up the broker. Java goes last, when the broker's coordinator code is already JIT-compiled.
+ * The groups that are measured on the cluster with ZooKeeper, in this order. 'zookeeper-eager' runs first to warm up
+ * the broker, because it has no pass/fail limit. 'java' runs last, when the broker's coordinator code is already
+ * JIT-compiled.
  */
 export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
 /**
- * The groups with `group.protocol=consumer`, which run on their own broker. Java goes first and warms the broker up.
- * The cold broker does not distort the checks. The only Java figure that is checked is the pause of the partitions that
- * move, and that pause is determined by the heartbeat interval.
+ * The groups with `group.protocol=consumer`, which run on a separate broker. The Java group runs first to warm up that
+ * broker. This does not distort the comparison: the checks only use how long the Java group's moved partitions pause,
+ * and that time depends on the heartbeat interval, not on the broker's speed.
  */
 export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
 export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;
@@ -65,7 +66,7 @@ export const TIMING = {
 } as const;
 
 export const REBALANCE_TARGETS = {
-  /** Limits for how much longer than usual the partitions that keep their owner pause, in ms. */
+  /** Limits for the extra delivery delay, in ms, that a rebalance causes on partitions that keep their owner. */
   stay: {
     coordinator: {
       join: { bound: 'at most', limit: 140 },
@@ -83,9 +84,10 @@ export const REBALANCE_TARGETS = {
     consumer: { bound: 'at most', limit: 1 },
   },
   /**
-   * Checks that ZooKeeper writes grow with the number of moved partitions, not with the total number. The limit applies
-   * to a ratio: the writes per moved partition when the new member reads one topic, divided by the same figure when it
-   * reads all topics. If writes grew with the total partition count, the ratio would be 10.
+   * ZooKeeper writes should grow with the number of moved partitions, not with the total partition count. To check
+   * this, the benchmark counts the writes per moved partition twice: with a new member that reads one topic, and with
+   * one that reads all topics. This limit applies to the first figure divided by the second. If writes grew with the
+   * total partition count, that ratio would be 10.
    */
   writes: { bound: 'at most', limit: 2 },
   assignorMs: { bound: 'at most', limit: 2_900 },
@@ -116,9 +118,9 @@ export function warmUpsOf(name: GroupName, { warmUps }: RebalancePlan): number {
 }
 
 /**
- * Returns the number of rounds for each subscription. Rebalances of ZooKeeper groups do not depend on heartbeat timing,
- * so these groups need fewer rounds. 'one topic' is only used to count ZooKeeper writes, which hardly vary, so one
- * round is enough.
+ * Returns the number of rounds to run for each subscription of the joining member. ZooKeeper groups need fewer rounds,
+ * because their rebalances do not depend on heartbeat timing. The subscription 'one topic' needs only one round,
+ * because it only serves to count ZooKeeper writes, which hardly vary.
  */
 export function roundsOf(name: GroupName, { rounds }: RebalancePlan): Record<Subscription, number> {
   if (usesConsumerProtocol(name)) return { 'all topics': Math.ceil(rounds / 2.5), 'one topic': 0 };

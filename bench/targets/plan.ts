@@ -7,14 +7,14 @@ export const JOIN = {
   /** Each partition gets a message this often, so this is also the shortest pause in delivery that can be measured. */
   loadIntervalMs: 10,
   /**
-   * The heartbeat interval is shorter than the default to keep the runs short, because the first member only learns of
-   * a join from its next heartbeat.
+   * An existing member only learns of a join from its next heartbeat, so this interval is shorter than the default to
+   * keep the runs short.
    */
   heartbeatMs: 500,
   sessionMs: 10_000,
   /**
-   * How long pauses in delivery are measured before the second member starts, and after it has taken over its
-   * partitions.
+   * The length of two periods in which the benchmark measures delivery pauses: one before the second member starts, and
+   * one after that member has taken over its partitions.
    */
   watchMs: 500,
 } as const;

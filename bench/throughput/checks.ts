@@ -43,8 +43,8 @@ const LIMITS: readonly (Comparison & { readonly limit: number })[] = [
 ];
 
 /**
- * Additional comparisons with other clients, which the report shows besides the main comparison of `batches()`. These
- * ratios depend too much on the machine to have a pass/fail limit.
+ * Ratios between the connector and other clients that the report shows for information only. They depend too much on
+ * the machine to have a pass/fail limit.
  */
 const PEER_RATIOS: readonly Comparison[] = [
   ...CELLS.filter(({ kind }) => kind === 'live').flatMap(({ name }) =>

@@ -41,8 +41,8 @@ export function clientsIn(
 }
 
 /**
- * Limits every client except the connector and franz-go to MIN_ROUNDS, unless `rounds` is set. Only the comparison of
- * these two needs more rounds, and some other clients take minutes per round.
+ * Caps a client at MIN_ROUNDS rounds, because some clients take minutes per round. The connector and franz-go are
+ * exempt, because comparing them needs more rounds. No cap applies if `rounds` is set.
  */
 export function withMaxRounds(client: Client, rounds: BenchOptions['rounds']): Client {
   const needsAll = rounds !== null || client.program === 'connector' || client.program === 'go';

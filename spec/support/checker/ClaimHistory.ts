@@ -35,8 +35,8 @@ export class ClaimHistory implements AsyncDisposable {
 
   /**
    * Allows the duplicates that Kafka's Scala consumer causes by reading the stored offset before it claims a partition.
-   * It may miss the previous owner's last commit and start at the offset before that commit. It may also repeat the one
-   * message that it had already peeked at.
+   * If the previous owner commits between those two steps, the Scala consumer starts at the older offset. The Scala
+   * consumer may also repeat one message that it had already peeked at.
    */
   readBeforeClaim(consumerId: string): Excuse {
     return (repetition) => {
@@ -56,9 +56,10 @@ export class ClaimHistory implements AsyncDisposable {
   }
 
   /**
-   * Allows the duplicates that arise because a Scala member commits and releases a partition without waiting for its
-   * streams. A stream that is between `hasNext()` and `next()` still delivers the message at the stored offset, where
-   * the next owner starts. A stream that has just taken a chunk from its queue even delivers that whole chunk.
+   * Allows the duplicates that a Scala member causes by committing and releasing a partition while its streams are
+   * still reading. A stream that is between `hasNext()` and `next()` then delivers one more message. A stream that has
+   * just taken a chunk of messages from its queue delivers that whole chunk. The partition's next owner starts at the
+   * committed offset, and so delivers those messages again.
    */
   deliveredAfterRelease(member: ScalaMember): Excuse {
     const { consumerId } = member;
