@@ -24,7 +24,7 @@ export function memberOf(
   return { memberId, topics: new Set(topics), owned: claims, generation };
 }
 
-/** Returns copies of the members that own the partitions in `plan`, as they would when they next rejoin the group. */
+/** Copies the members. Each copy owns the partitions that `plan` assigns to it, as it would when it next rejoins. */
 export function owning(members: readonly ClaimingMember[], plan: Plan): ClaimingMember[] {
   return members.map((member) => ({ ...member, owned: plan.get(member.memberId) ?? [], generation: 100 }));
 }

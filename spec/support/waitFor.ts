@@ -8,8 +8,8 @@ import { inspect } from 'node:util';
 export const WAIT_LIMIT_MS = 30_000;
 
 /**
- * The slack that specs add to a time limit, to allow for a busy machine. A spec that uses this limit to prove that a
- * call does not wait must make the unwanted wait much longer than this.
+ * The slack that specs add to a time limit, to allow for a busy machine. To prove that a call does not wait for some
+ * timeout, a spec must set that timeout much higher than this slack.
  */
 export const BUSY_MS = 10_000;
 

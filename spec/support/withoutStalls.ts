@@ -15,10 +15,10 @@ export function realMs(): number {
 /**
  * Patches `performance.now()` and `Date.now()` so that they stand still while this process is stalled. Otherwise, a
  * busy machine could expire a short session that a test needs to keep alive. The patch applies to the tests of the
- * current file or describe block.
+ * current file or describe block. It is skipped with real servers, which have their own clocks.
  *
- * Sleeping in `blockEventLoop` counts as a stall. Spinning in `holdUp` does not, because it keeps reading the clock.
- * With real servers, which have their own clocks, this function does nothing.
+ * A test can cause a stall with the helper `blockEventLoop`, which sleeps. The helper `holdUp` causes no stall, because
+ * its busy loop keeps reading the clock.
  *
  * Call this after `useCluster`, so that the cluster has stopped before the clocks jump back to the real time.
  */

@@ -102,8 +102,8 @@ export class ThreadProbe implements Disposable {
   }
 
   /**
-   * Returns all reports from the threads, including reports that the event loop has not delivered yet. A spec can
-   * therefore be sure that a call without a report has not started.
+   * Returns all reports that the threads have sent, even those that the event loop has not delivered yet. So if a
+   * handler call has no report here, it has not started.
    */
   #received(): Report[] {
     const port = this.#channel as unknown as MessagePort;

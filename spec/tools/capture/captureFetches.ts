@@ -1,15 +1,16 @@
 /*
  * Creates spec/fixtures/fetch/*.json: `npm run capture`, or `npm run capture -- 0.9.0.1 3.9.1` for some releases.
  *
- * For each Kafka release, this starts a real cluster (spec/support/cluster), and the release's own Java producer
- * (spec/support/jvm) writes to topics with one partition, one batch per send. The messages are recorded as the
- * producers know them: keys, values, headers and timestamps as given, offsets as returned by the broker, and which
- * messages some consumers must not see because of transactions or compaction. Then it fetches with each version of
- * Fetch that the broker supports, and stores the responses unchanged. It has its own encoder (fetchBytes.ts) and uses
- * nothing of lib, so that a bug there cannot hide in the fixtures.
+ * For each Kafka release, this program starts a real cluster (spec/support/cluster). The release's own Java producer
+ * (spec/support/jvm) then writes to topics with one partition, one batch per send. The program records each message as
+ * it was sent, with the offset that the broker returned, and notes whether a transaction or compaction hides it from
+ * consumers.
  *
- * Message timestamps and names are fixed. The broker's own times (append time, transaction markers) and ids differ
- * from run to run, and so do some checksums and sizes.
+ * Next, the program fetches with each Fetch version that the broker supports, and stores the responses unchanged. It
+ * encodes the requests itself (fetchBytes.ts), so that a bug in lib/ cannot affect the fixtures.
+ *
+ * Message timestamps and names are fixed. The broker's own times (append time, transaction markers) and ids differ from
+ * run to run, and so do some checksums and sizes.
  */
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';

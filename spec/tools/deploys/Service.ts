@@ -69,8 +69,8 @@ export class Service {
   }
 
   /**
-   * Runs the action in a member's process. The caller then continues in its own process, so the member's exit does not
-   * cancel the caller's timers.
+   * Runs the action in a member's simulated process, but resumes the caller in the caller's own process. Otherwise,
+   * killing the member would also cancel the timers that the caller sets afterwards.
    */
   #runIn(process: SimulatedProcess, action: () => Promise<void>): Promise<void> {
     const simulation = this.#simulation;

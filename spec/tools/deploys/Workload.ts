@@ -23,9 +23,11 @@ export interface Workload {
 }
 
 /**
- * The size of the group in each scenario. In a `deploy`, each member is replaced in turn. In a `join`, a second member
- * takes over the only partition. Even-numbered partitions start with `backlog` messages, and odd-numbered partitions
- * get a steady flow of new ("live") messages, so that each member of a deploy owns both kinds.
+ * The group in each scenario. In a `deploy`, the members are replaced one by one. In a `join`, a second member joins
+ * and takes over the only partition.
+ *
+ * Each even-numbered partition starts with `backlog` messages. The odd-numbered ones get a steady flow of new ("live")
+ * messages instead. Alternating them gives every member in a deploy partitions of both kinds.
  */
 export const GROUPS = {
   deploy: { members: 3, partitions: 24, backlog: 12_000 },
@@ -48,9 +50,8 @@ export const RUN = {
   /** The pause between the end of one rebalance and the next step of a deploy. */
   stepMs: 3_000,
   /**
-   * The interval at which new messages are produced during the run. A stream serves its partitions in turn, and new
-   * messages should arrive at varying points of that cycle, so the interval is not a multiple of any handler's
-   * duration.
+   * The interval at which new messages are produced during the run. It is not a multiple of any handler's duration, so
+   * that messages arrive at varying points in a stream's round-robin over its partitions.
    */
   liveIntervalMs: 470,
 } as const;

@@ -1,6 +1,6 @@
 /**
- * Workloads in which messages keep arriving and handler times vary. They are measured because tuning the connector's
- * scheduling of handler calls for a steady backlog can easily slow these workloads down.
+ * Workloads in which messages keep arriving and handler times vary. They guard against regressions: a change to the
+ * connector's handler scheduling that speeds up a steady backlog can easily slow these workloads down.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 

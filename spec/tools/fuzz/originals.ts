@@ -53,9 +53,11 @@ function contentOf(sample: Sample): Content {
 }
 
 /**
- * Throws if a decoded message does not occur in the undamaged samples. Such a message was changed, so the checksum
- * check should have rejected it. Do not call this if the fuzzer has recomputed the checksums. Offsets are not covered
- * by checksums, so they are compared only if no entry (message or batch) was changed.
+ * Throws if a decoded message does not occur in the undamaged samples, because checksum validation should have rejected
+ * any changed message. Do not call this if the fuzzer has recomputed the checksums.
+ *
+ * Checksums do not cover offsets, so a damaged offset can go unnoticed. Offsets are therefore compared only if every
+ * message and batch in the response is byte for byte as in the samples.
  */
 export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
   const contents = one.samples.map(contentOf);

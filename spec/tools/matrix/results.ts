@@ -6,7 +6,7 @@ export interface CodecResult {
   readonly produced: number;
   /** The number of produced messages that were delivered at least once. */
   readonly delivered: number;
-  /** The message formats that the Node members have received. `fetch` lists the Fetch versions of those responses. */
+  /** The message formats received by the members that use this package. `fetch` lists the Fetch versions they used. */
   readonly format: string;
   readonly fetch: string;
 }
@@ -24,7 +24,7 @@ export interface MatrixCell {
   readonly codecs: Readonly<Partial<Record<Codec, CodecResult>>>;
   /** The number of messages that the Scala connector received. */
   readonly jvmDelivered: number;
-  /** The number of rebalances of the Node members, not counting those that changed nothing. */
+  /** How often the members that use this package have rebalanced, not counting rebalances that changed nothing. */
   readonly rebalances: number;
   readonly date: string;
   /** The commit of the code, with "+changes" if lib has uncommitted changes. */

@@ -13,8 +13,10 @@ const HELP = `npm run matrix [-- [--groups] RELEASE...] runs groups against real
 
 /**
  * `npm run matrix [-- RELEASE...]`: tests the given Kafka releases (by default all), one after the other. Writes
- * results.json and docs/reference/compatibility.md after each release. The exit code is 1 if a test fails. If the last
- * release tested is the newest one, the exit code is also 1 if a required Kafka or ZooKeeper version has no result.
+ * results.json and docs/reference/compatibility.md after each release. The exit code is 1 if a test fails.
+ *
+ * A run that ends with the newest release also checks that every required Kafka and ZooKeeper version has a result, and
+ * exits with 1 if one has none.
  */
 async function main(args: readonly string[]): Promise<number> {
   const asked = args.filter((arg) => arg !== '--groups');

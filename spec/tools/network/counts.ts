@@ -11,8 +11,8 @@ export interface Counts {
   readonly lost: number;
   readonly repeated: number;
   /**
-   * The number of repeated messages that no lost session explains. A repeat is expected if a member had received the
-   * message but had not committed it when that member lost its session.
+   * The number of unexpected repeats. A repeat is expected only if a member lost its session after receiving the
+   * message and before committing it.
    */
   readonly unexplained: number;
   /** The number of messages that were delivered while another member was also reading their partition. */

@@ -105,9 +105,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'coordinator-deposed': {
     kinds: ['coordinator'],
-    // The limits allow two members to read the same partition for the few seconds that it takes to find the new
-    // coordinator. If the old owner never stopped reading, even a single partition would exceed the limits, because
-    // each partition gets 240 messages during the 60 s delay below.
+    // Two members may read the same partition for the few seconds that it takes to find the new coordinator, so up to
+    // 199 repeats are allowed. That still catches an old owner that never stops reading, because each partition gets
+    // 240 messages during the 60 s delay below.
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);

@@ -13,8 +13,8 @@ import { NetworkGroup, type Place } from './NetworkGroup';
  */
 const BEFORE_MS = 10_000;
 /**
- * The length of two waits: from the groups' recovery until the network is restored, and from then until the groups are
- * shut down.
+ * How long the fault continues after the groups have recovered from it. Once the network is restored, the groups run
+ * for this long again before they are shut down.
  */
 const AFTER_MS = 15_000;
 const LIMITS: Partial<Counts> = { lost: 0, unexplained: 0, twoReaders: 0, wrong: 0 };

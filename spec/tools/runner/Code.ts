@@ -35,9 +35,11 @@ export class Code {
   }
 
   /**
-   * Returns one hash over the shared code (such as lib/), the spec files and folders in `sources`, and everything that
-   * they import. If a spec imports a file from a tool or spec folder, the hash covers all helpers in that folder,
-   * because the imported file may start those helpers as child processes without importing them.
+   * Returns one hash of all the code that a test depends on: the shared code (such as lib/), the spec files and folders
+   * in `sources`, and everything that those import.
+   *
+   * An imported helper may start other files in its folder as child processes, which no import reveals. So if a spec
+   * imports from a folder such as spec/tools/fuzz/, all files in that folder except specs are hashed too.
    */
   hashOf(sources: readonly string[]): string {
     const names = [...this.#files.keys()];

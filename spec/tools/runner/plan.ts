@@ -33,7 +33,7 @@ const startRank = (file: string): number => START_ORDER.findIndex((start) => fil
 export interface Run {
   /** The path of the spec file, relative to spec/. */
   readonly file: string;
-  /** The kind of cluster that `startCluster` starts for `on: 'both'` in this run. */
+  /** The kind of cluster (embedded or real) that this run gives to tests that call `startCluster` with `on: 'both'`. */
   readonly clusters: ClusterKind;
 }
 
@@ -72,9 +72,9 @@ export function allRuns(): Run[] {
 }
 
 /**
- * Whether a test tier, such as `ci`, includes a run of a spec file. Each run belongs to one tier, except that the
- * release tier also repeats every spec that imports `isFull`. Such a spec tests all Kafka releases or clients in the
- * release tier, and by default only a few in other tiers.
+ * Whether a test tier, such as `ci`, includes this run of a spec file. Normally, each run belongs to exactly one tier.
+ * The exception is a spec that imports support/isFull.ts. By default, it tests only a few Kafka releases or clients in
+ * its own tier, so the release tier runs it again with all of them.
  */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');

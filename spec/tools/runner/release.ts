@@ -21,8 +21,8 @@ const whole = (part: string, sources: readonly string[], args: readonly string[]
 });
 
 /**
- * Splits `total` items into commands of at most `size` items. `argsOf` returns the arguments for one slice, given the
- * number of its first item, counted from 1, and its number of items.
+ * Splits `total` items, such as seeds, into commands of at most `size` items each. `argsOf` returns the npm arguments
+ * for the command that runs `count` items, starting at item `first`. Items are numbered from 1.
  */
 function slices(
   part: string,

@@ -1,6 +1,7 @@
 /**
  * The specs that the runner repeats on real servers, as paths below spec/. List every integration spec that calls
- * `startCluster` with `on: 'both'`, directly or through a helper such as `useCluster`. Otherwise that call throws.
+ * `startCluster` with `on: 'both'`, directly or through a helper such as `useCluster`. That call throws in an
+ * integration spec that is missing from this list.
  */
 export const REPEATED_SPECS: readonly string[] = [
   'integration/admin/inspect.ci.spec.ts',

@@ -7,9 +7,9 @@ import { COMPRESSED, LARGE } from './topics';
 
 const OUTAGE_MS = 500;
 /**
- * Members that read the compressed topic have their sessions expired only once in this many cycles (a cycle causes each
- * of the three kinds of fault once). This saves CPU time, because such a member must decompress 1.2 GB in each new
- * session.
+ * The soak test cycles through three kinds of fault, one of which expires the members' sessions. Members that read the
+ * compressed topic get that fault only once in this many cycles. This saves CPU time, because such a member must
+ * decompress 1.2 GB in each new session.
  */
 const COSTLY_EXPIRY_EVERY = 4;
 

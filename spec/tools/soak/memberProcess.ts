@@ -46,8 +46,8 @@ let sessionId = '';
 let lostSessions = 0;
 let readBytes = 0;
 /**
- * The number of message handlers that are sleeping on a timer. `figures` subtracts these timers from the reported timer
- * count, because with many streams they could hide a timer leak in the connector or look like one.
+ * The number of message handlers that are sleeping on a timer. It is subtracted from the timer count that this process
+ * reports. With many streams, the handlers' timers could otherwise hide or mimic a timer leak in the connector.
  */
 let sleepingHandlers = 0;
 
