@@ -31,7 +31,10 @@ export function lostSessions(member: Recorded): Excuse {
   return (repetition) => excuses.reduce((sum, excuse) => sum + excuse(repetition), 0);
 }
 
-/** The offsets that a member has committed last, by "topic/partition". */
+/**
+ * Returns the last offset that a member committed for each "topic/partition". Only events whose sequence number (`at`)
+ * is below `before` count.
+ */
 export function committedBy({ events }: Pick<Recorded, 'events'>, before = Infinity): Map<string, number> {
   const offsets = events
     .filter(({ event, at }) => event === 'offsets:committed' && at < before)

@@ -78,8 +78,8 @@ class KafkaNodeMember implements Member {
     switch (line.line) {
       case 'message':
         this.messages.push(line.message);
-        // kafka-node commits and gives up a partition without waiting for the fetch in flight, so the next owner will
-        // receive the messages of that fetch again.
+        // kafka-node commits and gives up a partition without waiting for the fetch in flight. It still delivers the
+        // messages of that fetch, but does not commit them, so the next owner receives them again.
         if (!this.owned.includes(partitionOf(line.message))) this.repeatable.push(messageOf(line.message));
         break;
       case 'rebalancing':

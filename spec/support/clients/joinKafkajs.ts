@@ -20,9 +20,9 @@ interface Received extends Delivered {
 }
 
 /**
- * The only assignor of kafkajs (round robin), renamed to "range" so that kafkajs can share a group with other clients.
- * The group leader computes the assignment, so the group really gets round robin if kafkajs is the leader, and range if
- * our connector is the leader.
+ * The round-robin assignor of kafkajs, registered under the name "range". kafkajs has no range assignor, but all
+ * members of a group must support a common assignor name. The leader computes the assignment, so the group gets round
+ * robin when kafkajs leads, and range when our connector leads.
  */
 const range: PartitionAssigner = (options) => ({ ...PartitionAssigners.roundRobin(options), name: 'range' });
 

@@ -31,8 +31,8 @@ interface Consumer extends EventEmitter {
 }
 
 /**
- * The interval is so long that, after its first fetch, kafka-node commits only in a rebalance and when it is closed.
- * The specs therefore know which offsets it has committed.
+ * This interval is long enough that no periodic auto-commit happens during a spec. After its first fetch, kafka-node
+ * then commits only when it rebalances or closes, so the spec knows which offsets are committed.
  */
 const AUTO_COMMIT_INTERVAL_MS = 600_000;
 

@@ -12,8 +12,8 @@ import type {
 import { ZookeeperAdmin } from './ZookeeperAdmin';
 
 /**
- * Specs use these ZooKeeper settings to lift restrictions of real servers. The embedded server has no such
- * restrictions, so these settings are not passed to it.
+ * ZooKeeper settings that are not passed to the embedded server. Specs set them to allow more four-letter commands or
+ * connections on a real server, but the embedded server restricts neither.
  */
 const ONLY_FOR_REAL = ['4lw.commands.whitelist', 'maxClientCnxns'];
 

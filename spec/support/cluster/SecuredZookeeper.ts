@@ -11,8 +11,8 @@ import { RealCluster, type RealClusterOptions } from './RealCluster';
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
 /**
- * The password of each user. One is ASCII, one is Latin-1, and one has a character outside Latin-1, because DIGEST-MD5
- * encodes such a password differently.
+ * The password of each user. DIGEST-MD5 encodes a password differently if it has a character outside Latin-1, so the
+ * list has an ASCII password, a Latin-1 password, and one with such a character.
  */
 export const PASSWORDS = { app: 'app-secret', latin: 'grüße, "quoted"', unicode: 'grüße-€' };
 
@@ -33,8 +33,9 @@ export interface SecuredZookeeperOptions extends RealClusterOptions {
   /** The server's JAAS entry; without it, there is no SASL. */
   readonly login?: string;
   /**
-   * If set, ZooKeeper opens an additional TLS port. The `server` certificate is valid for localhost, and `elsewhere` is
-   * for another host name. The cluster must have exactly one ZooKeeper server, of version 3.5 or later.
+   * If set, ZooKeeper also listens on a TLS port, with this certificate: 'server' is valid for localhost, and
+   * 'elsewhere' only for another host name. TLS requires a cluster with exactly one ZooKeeper server, of version 3.5 or
+   * later.
    */
   readonly certificate?: 'server' | 'elsewhere';
 }

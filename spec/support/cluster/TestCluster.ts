@@ -98,9 +98,9 @@ export interface TestCluster extends AsyncDisposable {
    */
   deleteTopic(topic: string): Promise<void>;
   /**
-   * Deletes the old messages of a partition, so that about `kept` messages remain. An embedded cluster does this
-   * immediately. On a real cluster the call does nothing, so also set the topic's `retention.bytes` to make the broker
-   * delete old messages by itself.
+   * On an embedded cluster, immediately deletes the oldest messages of a partition, so that about `kept` remain. On a
+   * real cluster, this method does nothing. A spec that runs on both must therefore also set `retention.bytes` on the
+   * topic, so that a real broker deletes the messages itself.
    */
   shortenLog(topic: string, partition: number, kept: number): Promise<void>;
 

@@ -56,8 +56,10 @@ async function removeLeftovers(target: string): Promise<void> {
 
 /**
  * Waits for the lock and takes it. The lock is a symbolic link whose target is the owner's process id, so one atomic
- * call both creates the lock and records the owner. If the owner has died, a waiting process removes the lock. If two
- * processes do so at the same moment, both may run the build, which costs time but does no harm.
+ * call both creates the lock and records the owner.
+ *
+ * A waiting process removes the lock if its owner has died. Two processes that remove it at the same moment may both
+ * end up running the build, which costs time but does no harm.
  */
 async function takeLock(lock: string): Promise<void> {
   await waitFor(() => tryLock(lock), {

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 /**
- * Ports are chosen below the range that operating systems use for outgoing connections. A client's connection could
- * otherwise take the port of a stopped broker, which could then not be started again.
+ * Ports are chosen below the range that operating systems use for outgoing connections. Otherwise, a client connection
+ * could take a broker's port while the broker is stopped, and the broker could not restart.
  */
 const FIRST_PORT = 12_000;
 const END_PORT = 32_000;

@@ -12,8 +12,9 @@ import type { Brokers, BrokerProperties, TestCluster, TestClusterOptions } from 
 
 export interface TapOptions {
   /**
-   * Puts a tap in front of each broker: a proxy that records requests and can hold back or change them. If `clients` is
-   * set, the taps affect only clients whose id starts with that text. A broker keeps its tap when it restarts.
+   * Puts a proxy (a "tap") in front of each broker. The proxy records requests, can hold them back or change them, and
+   * stays in place when the broker restarts. If `clients` is set, the proxies affect only clients whose client id
+   * starts with that text.
    */
   readonly taps?: true | { readonly clients: string };
 }

@@ -43,9 +43,9 @@ export function useSessions(): Sessions {
 }
 
 /**
- * Creates an ephemeral node, disconnects, and writes to the node after the client has reconnected. The write succeeds
- * only if the client has kept its session. With `zookeeper.set.acl`, the client must also have logged in again as the
- * same user.
+ * Tests whether a session survives a reconnect: creates an ephemeral node, calls `disconnect`, and writes to the node
+ * once the client has reconnected. If `zookeeper.set.acl` is on, the write also proves that the client has logged in
+ * again as the same user.
  */
 export async function writeAfterReconnect(
   session: ZookeeperSession,

@@ -6,8 +6,8 @@ import { recordCorruptions } from './recordCorruptions';
 const API_VERSIONS = 18;
 const FETCH = 1;
 /**
- * A corrupted ApiVersions response claims one of these as the highest Fetch version that the broker supports. Together,
- * these versions cover message formats 0, 1 and 2.
+ * Fetch versions that together cover message formats 0, 1 and 2. The corruption 'older versions of Fetch' writes one of
+ * them into an ApiVersions response, as the highest version that the broker supports.
  */
 const OLDER_VERSIONS = [0, 2, 3, 4, 8, 11];
 const APIS_AT = 14;

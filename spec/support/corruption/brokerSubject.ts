@@ -49,8 +49,8 @@ const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
 /**
- * When a connection last ended within `TIMEOUT_MS` of being opened. Such a short-lived connection shows that the proxy
- * that corrupts the responses is not overloaded.
+ * The last time at which a connection ended less than `TIMEOUT_MS` after it was opened. That only happens while the
+ * proxy that corrupts the responses keeps up with the load, so the client backs off more the longer ago this was.
  */
 let keptUpAtMs = performance.now();
 

@@ -9,7 +9,7 @@ export interface Response {
    * frame without a request.
    */
   readonly request: Buffer | null;
-  /** The previous original response on the same connection. */
+  /** The previous response on the same connection, as the server sent it. Null for the first response. */
   readonly previous: Buffer | null;
 }
 
@@ -17,8 +17,11 @@ export interface Response {
 export interface Corrupted {
   readonly bytes: Buffer;
   /**
-   * What the proxy does after sending `bytes`: keep forwarding (`go-on`), close the connection (`end`), or send nothing
-   * more (`silence`). With `hold`, the proxy sends the next response first, and `bytes` after it.
+   * How the proxy sends `bytes` and continues:
+   * - `go-on`: sends them, and keeps forwarding responses.
+   * - `end`: sends them, and closes the connection.
+   * - `silence`: sends them, and then sends nothing more.
+   * - `hold`: holds them back until it has sent the next response.
    */
   readonly then: 'go-on' | 'end' | 'silence' | 'hold';
 }

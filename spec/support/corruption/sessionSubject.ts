@@ -23,8 +23,9 @@ const ABANDON_MS = 500;
 /** How long closing a session may take before it is reported as a failure. */
 const CLOSE_MS = 2000;
 /**
- * The longest session timeout that the client may accept from a server. It is sixty times the requested timeout, which
- * is more than any real server grants. With a longer timeout, the client would not notice a silent server.
+ * The spec fails if the client accepts a longer session timeout than this from a corrupted response, because the client
+ * would then not notice a silent server. The limit is sixty times the requested timeout, which is more than any real
+ * server grants.
  */
 const MAX_GRANTED_MS = 60_000;
 

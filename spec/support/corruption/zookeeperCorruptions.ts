@@ -141,8 +141,8 @@ export function zookeeperCorruptions(): readonly Corruption[] {
     ofConnect('another timeout', TIMEOUT_AT, TIMEOUTS),
     ofConnect('another session id', SESSION_AT, [0, -1, 1, 0x7fff_ffff], true),
     ofConnect('another length of the password', PASSWORD_AT, EXTREMES),
-    // In the next corruptions, each count and length looks valid by itself, but together they may send a parser into an
-    // endless loop.
+    // The next corruptions use counts and lengths that each look valid, but that in combination may send a parser into
+    // an endless loop.
     ofBody('endless children', CHILDREN, (chance) =>
       ints(0x7fff_ffff, chance.of([-4, -8, 0]), chance.of([-4, 0, 1])),
     ),

@@ -7,8 +7,8 @@ import { MigratingGroup, type MigratingGroupOptions } from './MigratingGroup';
 import type { Cluster, JoinOptions } from './TestGroup';
 
 /**
- * A migrating group `g` for specs of `zkconsumer`. The group reads the topic `t` on an embedded cluster, and has no
- * background producer.
+ * A group for specs of the `zkconsumer` command, whose members have `group.membership=migrating`. It is named `g`,
+ * reads the topic `t` on an embedded cluster, and has no background producer.
  */
 export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends MigratingGroup<C> {
   /** Creates the topic with two partitions, and writes three messages to each. */

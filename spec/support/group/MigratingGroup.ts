@@ -22,8 +22,8 @@ const SHORT_SESSION = { 'session.timeout.ms': 6_000, 'heartbeat.interval.ms': 50
  * A group for specs of the migration from ZooKeeper to the coordinator. A background producer writes to its topics.
  * Members have `group.membership=migrating`, unless the spec sets another value.
  *
- * Call `untilPhase` after each change of phase, because it tells `settle`, `kill` and `end` whether to treat the group
- * as a ZooKeeper group or as a coordinator group.
+ * Call `untilPhase` whenever the migration enters another phase. That call updates `membership`, from which `settle`,
+ * `kill` and `end` know whether ZooKeeper or the coordinator manages the group.
  */
 export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   readonly admin = new GroupAdmin(
@@ -31,7 +31,7 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     LONG_TIMEOUT,
   );
 
-  /** Creates the topics, and starts the load. The group has no members yet. */
+  /** Creates the topics, and starts a background producer for each. The group has no members yet. */
   static override on<C extends Cluster>(
     cluster: C,
     options: MigratingGroupOptions = {},
@@ -46,15 +46,15 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   }
 
   /**
-   * Switches the group to the coordinator, and waits until the members report that phase (see `untilPhase`). Call
-   * `settle` to wait until they consume again.
+   * Switches the group from ZooKeeper to the coordinator, and waits until `members` (default: all migrating members)
+   * have reported the phase `coordinator`. To also wait until they consume again, call `settle`.
    */
   async switch(...members: readonly Member[]): Promise<void> {
     await this.admin.switchToCoordinator(this.name);
     await this.untilPhase('coordinator', ...members);
   }
 
-  /** Switches the group back to ZooKeeper, and waits until the members report that phase. */
+  /** Switches the group back to ZooKeeper, and waits until the members have reported the phase `zookeeper`. */
   async back(...members: readonly Member[]): Promise<void> {
     await this.admin.switchToZookeeper(this.name);
     await this.untilPhase('zookeeper', ...members);

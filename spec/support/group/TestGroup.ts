@@ -197,7 +197,10 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     }
   }
 
-  /** Grows a topic to `total` partitions. Under load, resolves when the last partition has its first message. */
+  /**
+   * Grows a topic to `total` partitions. If a background producer is running for the topic, also waits until it has
+   * written to the last partition.
+   */
   async addPartitions(total: number, topic = this.topic): Promise<void> {
     await this.cluster.addPartitions(topic, total);
     this.#topics.set(topic, total);
@@ -222,7 +225,10 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     this.#startLoad();
   }
 
-  /** Stops the load, waits until the members have received all messages, runs `work`, and starts the load again. */
+  /**
+   * Stops the background producers, waits until the members have received all messages, runs `work`, and restarts the
+   * producers.
+   */
   async whileQuiet(work: () => Promise<void>): Promise<void> {
     await this.#drain();
     await work();
@@ -291,8 +297,9 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   /**
-   * Waits until these members (default: all present members) own their expected partitions. Under load, it also waits
-   * until each partition has delivered a new message to its owner, and then checks the assignment again.
+   * Waits until these members (default: all that have not left) own their expected partitions. If the group has
+   * producers, it then waits until each owner has received a new message from each of its partitions, and checks the
+   * assignment again.
    */
   async settle(...members: readonly Member[]): Promise<void> {
     const state = this.#stateOf(members);
@@ -364,8 +371,8 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   /**
-   * Stops the load, waits until all messages have arrived, and returns the delivery problems and the members' errors.
-   * Compare the result with `FLAWLESS`.
+   * Stops the producers, and waits until the members have received all messages. Returns the missing, repeated and
+   * wrong messages, and the errors of the members. The result equals `FLAWLESS` if there are none.
    */
   async flaws(ends?: Expectations['ends']): Promise<Flaws> {
     await this.#drain(ends);
@@ -374,8 +381,8 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   /**
-   * Like `flaws`, but also makes all members leave. For a ZooKeeper group, it then waits until all member registrations
-   * and owner nodes are gone.
+   * Waits until all messages have arrived, makes all members leave, and returns the result of `flaws`. For a ZooKeeper
+   * group, it also waits until the members' registrations and owner nodes are gone.
    */
   async end(ends?: Expectations['ends']): Promise<Flaws> {
     await this.#drain(ends);
@@ -398,7 +405,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Errors of the loads and of the claim history are ignored here, because `flaws` and `end` report them.
+    // Ignore errors from stopping the producers and the `ClaimHistory`, because `flaws` and `end` report those.
     await Promise.allSettled([...this.#loads, this.#claims].map(async (one) => one?.[Symbol.asyncDispose]()));
     const ended = await Promise.allSettled(this.members.map(async (one) => one[Symbol.asyncDispose]()));
     for (const cleanUp of this.#cleanUps) await cleanUp();

@@ -29,8 +29,8 @@ export const SETTINGS = {
 } as const;
 
 /**
- * A kind of member. `zookeeper`, `dual` and `kafka` are members of eager ZooKeeper groups, named after where they store
- * their offsets.
+ * The name of a member configuration in `SETTINGS`. The first three use a ZooKeeper group with eager rebalancing, and
+ * commit offsets to ZooKeeper (`zookeeper`), to Kafka (`kafka`), or to both (`dual`).
  */
 export type Kind = keyof typeof SETTINGS;
 
@@ -56,8 +56,8 @@ export interface Outcome {
 const UNEVENTFUL = { errors: [], outOfRange: [], truncated: [], recreated: [], replaced: [] };
 
 /**
- * Starts one member of each kind, each in its own consumer group "NAME-KIND". The members do not join `group`: it only
- * provides the cluster and the topics, and disposing of it stops the members.
+ * Starts one member of each kind, each in a separate consumer group with the id `${name}-${kind}`. The `group` argument
+ * only supplies the cluster and the topics, and stops the members when it is disposed of.
  */
 export function joinEach(
   group: TestGroup,
@@ -114,8 +114,9 @@ export async function untilEach(
 }
 
 /**
- * Waits until each member has looked up the start offset of a partition that has no committed offset.
- * `createMessageStreams` waits only 5 s for that look-up.
+ * Waits until each member has emitted `offset:reset`, which shows that it has looked up where to start in a partition
+ * without a committed offset. Awaiting `createMessageStreams` is not enough, because that call waits at most 5 s for
+ * the look-up.
  */
 export function untilPositioned(members: readonly LocalMember[]): Promise<void> {
   return untilEach(members, 'the start position', (member) => member.eventsOf('offset:reset').length > 0);

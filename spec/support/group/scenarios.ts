@@ -24,8 +24,12 @@ export async function joinLeaveKill(group: TestGroup): Promise<void> {
 }
 
 /**
- * Two pairs of members join. The first pair leaves one by one and returns, then the second pair is killed one by one.
- * @param between - runs while only the second pair is in the group
+ * Runs this scenario:
+ * 1. `first` and `second` join, and then `third` and `fourth` join.
+ * 2. `second` and `first` leave, one after the other.
+ * 3. `first` and `second` join again.
+ * 4. `third` and `fourth` are killed, one after the other.
+ * @param between - runs between steps 2 and 3, while only `third` and `fourth` are in the group
  */
 export async function replacePairs(
   group: TestGroup,
@@ -50,8 +54,9 @@ export async function replacePairs(
 }
 
 /**
- * Makes another client the leader of a coordinator group, then this connector, and then the other client again. The
- * member that joins an empty group leads it until it leaves.
+ * Runs a scenario in which a coordinator group is led first by another client, then by our connector, and then by the
+ * other client again. The first member to join is the leader, so each change of leader is forced by making the current
+ * leader leave.
  */
 export async function leadInTurn(group: TestGroup, joinOther: Join): Promise<void> {
   const other = await joinOther();

@@ -24,11 +24,18 @@ import java.util.stream.Stream;
  * and broker (zookeeper-N.properties, broker-N.properties). Kafka and ZooKeeper are called only by reflection, so the
  * same classes run with the jars of any Kafka release from 0.8.1 to 4.4.
  *
- * Commands are lines on stdin, one at a time: "start" (all brokers), "stop N", "start N" (one broker), "zkstop N",
- * "zkstart N", "sessions", "expire 0xID", "drop 0xID", "quit". The response on stdout is any number of "> item ..."
- * lines, then one "> ok ..." or "> failed ..." line. The program starts the ZooKeeper servers by itself, and reports
- * the outcome in the same way. When stdin ends, the JVM removes the folder and exits immediately, so nothing is left if
- * the parent process is killed.
+ * At startup, the program starts the ZooKeeper servers and prints "> ok" or "> failed ...". It then runs commands from
+ * stdin, one per line:
+ * - "start": starts all brokers.
+ * - "start N", "stop N": starts or stops broker N.
+ * - "zkstart N", "zkstop N": starts or stops ZooKeeper server N.
+ * - "sessions": lists the connected ZooKeeper sessions.
+ * - "expire 0xID", "drop 0xID": expires a session, or only closes its connection.
+ * - "quit": exits.
+ * Each response on stdout is any number of "> item ..." lines, then one "> ok" or "> failed ..." line.
+ *
+ * When stdin ends, the JVM removes the folder and exits immediately, so nothing is left if the parent process is
+ * killed.
  */
 public final class ClusterMain {
   private final Map<Integer, ZookeeperNode> zookeepers = new TreeMap<>();

@@ -10,8 +10,8 @@ import { flipBit, wrongInt32 } from './wrongNumbers';
 const XERIAL_HEADER_BYTES = 16;
 const XERIAL_FIRST = 0x82;
 /**
- * The decompressed size of a compression bomb. It exceeds both the fuzzer's limit for a decompressed message set and
- * the size of every set in the sample responses.
+ * The decompressed size of a compression bomb. It is above the fuzzer's size limit for a decompressed message set, and
+ * larger than any message set in the responses that the fuzzer starts from.
  */
 const BOMB_BYTES = 3_000_000;
 

@@ -1,7 +1,7 @@
 import type { Chance } from '../corruption';
 import type { EncodedResponse, FetchResponse, SpecFetchVersion } from '../../records/fetchResponse';
 
-/** The inputs that a corruption gets in addition to the data that it damages. */
+/** What a corruption can use to damage data: a random generator, and records from another response. */
 export interface CorruptionContext {
   readonly chance: Chance;
   /** Records taken from a different response, which a corruption can mix into the data that it damages. */
