@@ -96,9 +96,9 @@ export class PartitionTrace {
    * The first request that the member sends to release the partition. This is usually the `exists` check that precedes
    * the deletion of the owner node.
    *
-   * Use this request, not the delete, to verify that the member waited for the response to its commit. ZooKeeper
-   * answers requests in order, so the delete would follow that response even if the member had waited only for
-   * `exists`.
+   * To verify that the member waits for its commit before it releases the partition, check that this request was sent
+   * after the commit's response. Checking the delete would prove nothing: the delete waits for the response to
+   * `exists`, and ZooKeeper answers in order, so the delete always comes after the commit's response.
    */
   get releaseBegin(): ZookeeperRecord {
     const first = this.#records.find(

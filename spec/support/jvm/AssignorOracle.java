@@ -84,8 +84,9 @@ public final class AssignorOracle {
   }
 
   /**
-   * Adds the partitions of an assignment and their threads to `owners`. Up to 0.10.1, an assignment is a map from the
-   * member's own partitions to threads. In later releases, it contains one such map for each consumer id.
+   * Copies an assignor's result into `owners`, which maps each partition to its thread. Up to Kafka 0.10.1, the result
+   * is a map from partition to thread, for one member only. In later releases, the result contains one such map for
+   * each consumer id.
    */
   private static void addOwners(Map<String, String> owners, Iterable<?> assignment) {
     for (Iterator<?> entries = assignment.iterator(); entries.hasNext(); ) {

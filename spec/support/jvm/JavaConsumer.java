@@ -31,8 +31,9 @@ public final class JavaConsumer {
 
   private static volatile boolean stopping = false;
   /**
-   * True during close(). The rebalance listener then skips its commit, because close() commits by itself. The flag
-   * `stopping` cannot serve this purpose: it is already set during the last poll, which may still revoke partitions.
+   * True while KafkaConsumer.close() runs. close() commits by itself, so the rebalance listener must not commit then.
+   * The listener cannot check `stopping` instead: that flag is already set during the last poll(), and the listener
+   * must still commit if that poll revokes partitions.
    */
   private static boolean closing = false;
 
@@ -121,8 +122,8 @@ public final class JavaConsumer {
     }
 
     /**
-     * Commits if the consumer is cooperative. Such a consumer keeps reading during a rebalance, so the auto-commit at
-     * the start of the rebalance does not cover its last messages.
+     * Commits if the consumer uses cooperative rebalancing. Such a consumer keeps reading during a rebalance, so it may
+     * have read more messages since the auto-commit at the start of the rebalance.
      */
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
       if (isCooperative && !closing) consumer.commitSync();

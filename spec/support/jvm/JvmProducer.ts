@@ -9,8 +9,8 @@ export type Codec = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
 export interface JvmProducerOptions {
   /**
-   * The Kafka release of the producer, which names a folder in cluster/jars. A test cluster also has the fields `kafka`
-   * and `brokers`, so it can be passed as these options.
+   * The Kafka release of the producer. It must be the name of a folder in cluster/jars. The field is called `kafka`, as
+   * in a test cluster, so that a spec can pass the cluster object itself as the options.
    */
   readonly kafka: string;
   readonly brokers: readonly ServerAddress[];
@@ -61,10 +61,11 @@ const FILL_LIMIT_MS = 600_000;
 const FIRST_NEW = '0.8.2.2';
 
 /**
- * The settings that KafkaProducer gets unless a spec overrides them. "linger.ms" is so long that the producer sends
- * only when it is flushed. The messages of one send() therefore become one batch, unless they exceed "batch.size".
- * Kafka 0.8.2 has no flush(), so for that release `newProperties` sets a short "linger.ms", just long enough to collect
- * the messages of one send().
+ * The default settings of KafkaProducer. The long "linger.ms" makes the producer wait for flush(), so that all messages
+ * of one send() go into one batch (up to "batch.size").
+ *
+ * Kafka 0.8.2 has no flush(). For that release, `newProperties` shortens "linger.ms" to just the time needed to collect
+ * those messages.
  */
 const NEW_DEFAULTS = {
   acks: 'all',

@@ -6,8 +6,9 @@ import kafka.javaapi.consumer.ConsumerConnector;
 import scala.Tuple2;
 
 /**
- * Finds the thread id of a stream, which the API does not expose. The connector has a private map from topic and thread
- * id to each stream's queue, so this class searches that map for the stream's queue.
+ * Finds the thread id of a stream, which the Scala connector's API does not expose. The connector keeps a private map
+ * from (topic, thread id) to queue. This class finds the stream's queue in that map, and takes the thread id from the
+ * key.
  */
 final class StreamThreads {
   private final ConsumerConnector connector;

@@ -95,7 +95,8 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.connector = new ZookeeperConsumerConnector(
       {
         ...DEFAULTS,
-        // Omit `zookeeper.connect` in coordinator groups, where it causes a warning if the group has no offsets.
+        // Omit `zookeeper.connect` if the brokers coordinate the group. With that setting, the connector would log a
+        // warning whenever it starts in such a group and finds no committed offsets.
         ...(options.properties?.['group.membership'] !== 'coordinator' && {
           'zookeeper.connect': options.zookeeperConnect,
         }),

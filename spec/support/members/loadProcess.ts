@@ -33,8 +33,9 @@ export interface LoadReport {
 
 const SLOW_SECONDS = 5;
 /**
- * How long to keep measuring after the fast streams have finished, so that the last readings do not include their
- * response buffers. The connector keeps those buffers for a second, and frees them at its next fetch or timer.
+ * How long to keep measuring memory after the fast streams have received all their messages. The connector keeps the
+ * buffers of Fetch responses for one second, and frees them at its next fetch or timer after that. The last readings
+ * must not include those buffers.
  */
 const SECONDS_AFTER_FAST = 3;
 

@@ -47,8 +47,9 @@ export class StandInResolver implements Disposable {
     const lookup = (host: string, ...rest: [Callback] | [LookupOptions, Callback]): void => {
       const [{ all = false, hints }, callback]: [LookupOptions, Callback] =
         rest.length === 1 ? [{}, rest[0]] : rest;
-      // The specs' producer cannot fall back to a second address, so "localhost" always resolves to 127.0.0.1 for it.
-      // Its look-ups are recognized by the `hints` option, which Node's sockets pass and the connector does not.
+      // The test producer cannot fall back to a second IP address, so its look-ups of "localhost" always get 127.0.0.1.
+      // The `hints` option identifies those look-ups: the producer leaves them to Node's sockets, which pass `hints`,
+      // whereas the connector does its own look-ups without `hints`.
       const plain = host === 'localhost' && hints !== undefined ? '127.0.0.1' : host;
       const name = isIP(plain) === 0 ? this.#names.get(plain) : new StandInName([plain]);
       (name ?? new StandInName('ENOTFOUND')).lookUp((answer) => {

@@ -20,8 +20,8 @@ export interface ProducerOptions {
   /** The maximum time for one call, including retries. */
   readonly timeoutMs?: number;
   /**
-   * The timeout of one attempt, after which the request is retried. Default: `timeoutMs`, which leaves no time to
-   * retry.
+   * The timeout of a single attempt. An attempt that times out is retried if `timeoutMs` has not passed yet. Default:
+   * `timeoutMs`, so such an attempt is not retried.
    */
   readonly attemptMs?: number;
   /** The message format for sends that do not specify one. Default: 0. Kafka 4 needs format 2. */

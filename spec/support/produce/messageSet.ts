@@ -22,9 +22,9 @@ export interface MessageSetOptions {
 const GZIP = 1;
 
 /**
- * Encodes a message set. The broker assigns the offsets. As in older Kafka producers, the messages inside a compressed
- * wrapper are numbered from 0, and the wrapper has the offset of the last inner message. In format 1, the broker keeps
- * these relative offsets. In format 0, it replaces them with absolute offsets.
+ * Encodes a message set for a Produce request. With gzip in format 0 or 1, the offsets follow older Kafka producers:
+ * the inner messages are numbered from 0, and the wrapper has the offset of the last one. When the broker assigns the
+ * real offsets, it rewrites the inner offsets in format 0, but leaves them relative in format 1.
  */
 export function encodeMessageSet(
   messages: readonly ProducedMessage[],

@@ -1,9 +1,8 @@
 import { ByteReader, ByteWriter } from './bytes';
 
 /**
- * An encoded Kafka request, and the function that decodes its response. This file builds the few requests that specs
- * send. The oldest version of each request works with brokers from 0.8.2 to 3.9. Some requests can also be built in a
- * newer version for Kafka 4.
+ * An encoded Kafka request, and the function that decodes its response. The builders in this file use old API versions,
+ * which work with brokers from 0.8.2 to 3.9. Some builders also offer a newer version for Kafka 4.
  */
 export interface Request<T> {
   readonly apiKey: number;

@@ -24,8 +24,8 @@ export interface CorruptorOptions {
 }
 
 /**
- * Matches a ZooKeeper response to its request by xid. A connect request and its response have no xid, but they match
- * too, because both have the same protocol version at the position of the xid.
+ * Matches a ZooKeeper response to its request by comparing their xids (request ids). This also works for a connect
+ * request and its response, which have no xid: in its place, both carry the same protocol version.
  */
 export function byXid(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(XID_AT) === frame.readInt32BE(XID_AT);

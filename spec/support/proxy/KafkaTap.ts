@@ -135,8 +135,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * Returns the API names of the requests on each connection of this client. The first two requests of a connection are
-   * left out, because they only check the broker.
+   * Returns one list per connection of this client, with the API names of the requests sent on it. Each list omits the
+   * first two requests, because a client begins a connection by checking the broker's API versions and address.
    */
   workOf(clientId: string): KafkaRequest['api'][][] {
     const own = this.#seen.filter(({ request }) => request.header.clientId === clientId);

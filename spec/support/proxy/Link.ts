@@ -22,8 +22,8 @@ export class Link {
   /** If set, the faults of the proxy do not affect this connection. */
   isSpared = false;
   /**
-   * Returns true while this particular connection is black-holed in `direction`. The faults of the whole proxy apply
-   * independently of this function.
+   * Set this function to black-hole only this connection: traffic in `direction` is held back while it returns true.
+   * Faults that are set on the whole proxy still apply when it returns false.
    */
   isSilent: (direction: Direction) => boolean = () => false;
   readonly lanes = { requests: this.#newLane('requests'), responses: this.#newLane('responses') };

@@ -92,7 +92,7 @@ export class ZookeeperTap implements AsyncDisposable {
     return this.records.filter((record) => record.op === op && record.path === path);
   }
 
-  /** From now on, responses (and events) that match are held back, until `release`. */
+  /** Holds back all matching responses and watch events, until `release` is called on the returned handle. */
   hold(matches: (record: ZookeeperRecord) => boolean): Hold {
     let report: (record: ZookeeperRecord) => void = () => undefined;
     const held = new Promise<ZookeeperRecord>((resolve) => (report = resolve));
@@ -197,8 +197,8 @@ export class ZookeeperTap implements AsyncDisposable {
 }
 
 /**
- * Removes and returns the oldest pending request with this xid. The search is needed because responses with a fixed
- * xid, such as those to pings, may arrive out of order.
+ * Removes and returns the oldest pending request with this xid. That is not always the first request in `pending`,
+ * because ZooKeeper may answer pings and other requests with a reserved xid out of order.
  */
 function takeBy(
   pending: { readonly xid: number | null; readonly record: ZookeeperRecord }[],

@@ -2,9 +2,11 @@ import { errorCodeOf, NONE } from '../../../lib/testing/kafka/protocol/errorCode
 import type { KafkaRequest } from './kafkaFrames';
 
 /**
- * Answers `request` like a real group coordinator that has been replaced but has not noticed yet. Such a coordinator
- * accepts heartbeats, but fails commits because it cannot replicate them. Returns null for other requests. Specs need
- * this imitation because the embedded broker gives up its coordinator role when it is isolated.
+ * Builds the response of a group coordinator that has been replaced but has not noticed yet: heartbeats succeed, and
+ * commits fail because they cannot be replicated. Returns null for all other requests.
+ *
+ * A real broker can behave like this when it is cut off from the cluster. The embedded test broker gives up its
+ * coordinator role instead, so specs have to fake these responses.
  */
 export function responseOfDeposed(request: KafkaRequest, kafka: string): Buffer | null {
   if (request.api === 'Heartbeat') return request.writeResponse('Heartbeat', { errorCode: NONE });

@@ -98,7 +98,7 @@ export class KafkaRequest {
   refusal(errorCode: number): Buffer {
     const { header } = this;
     const handler = this.#handler;
-    // The context needs only the header, because these error responses do not depend on the state of a cluster.
+    // A `RequestContext` with only the header is enough, because `fail` does not read any cluster state from it.
     return writeResponse(
       handler.api,
       header,

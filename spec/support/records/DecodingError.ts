@@ -1,7 +1,7 @@
 interface Lost {
   /**
-   * The first offset that cannot be read. If it is null or absent, the decoder reports the offset that it expected
-   * next.
+   * The first offset that cannot be read. If it is null or absent, the reference decoder uses the offset of the next
+   * message that it was expecting.
    */
   readonly firstOffset?: bigint | null;
   /** The last offset that cannot be read. If it is absent, only the first offset is lost. */

@@ -16,8 +16,9 @@ const MAX_DISTANCE = 0xffff;
 const TAIL_BYTES = 12;
 
 /**
- * Splits bytes into literals and copies for the lz4 and snappy encoders. The search takes the first four-byte match
- * that it finds. That is enough for the specs, which only need every kind of copy to occur.
+ * Splits bytes into literals and copies (back-references) for the lz4 and snappy test encoders. The search greedily
+ * takes the first four-byte match that it finds, because the specs need examples of every kind of copy rather than good
+ * compression.
  */
 export function copySteps(bytes: Buffer): CopyStep[] {
   const steps: CopyStep[] = [];

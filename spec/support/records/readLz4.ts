@@ -8,8 +8,8 @@ const MAX_BLOCK_BYTES = [0, 0, 0, 0, 65_536, 262_144, 1_048_576, 4_194_304];
 const uint32LE = (reader: SlowReader): number => reader.take(4).readUInt32LE();
 
 /**
- * Reads the length of a literal or a copy. `first` is the four-bit length from the lz4 token. If it is 15, more bytes
- * are read and added to the length, until a byte other than 255 has been added.
+ * Reads the length of a literal or a copy. `first` is the four-bit length from the lz4 token. The value 15 means that
+ * extra length bytes follow, which are all added to it. The first byte below 255 is the last of these bytes.
  */
 function length(reader: SlowReader, first: number): number {
   let sum = first;

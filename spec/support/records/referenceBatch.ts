@@ -90,8 +90,8 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
 }
 
 /**
- * Whether a batch is damaged but lies entirely below the requested offset, so that it can be skipped. This is judged by
- * the offset of the next entry, because the batch's own offsets may be damaged.
+ * Whether a batch is damaged but can be skipped, because all its records are below the requested offset. The batch's
+ * own offsets may be corrupt, so the function uses the offset of the next entry to tell where the batch ends.
  */
 export function isOldDamage(entry: Buffer, { nextEntryOffset, from }: BatchContext): boolean {
   const isWhole = lastOffsetOf(entry) !== null && hasValidChecksum(entry);
@@ -114,10 +114,12 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
 }
 
 /**
- * Estimates the last offset of a batch whose checksum is wrong. The last offset in the header (`stated`) may itself be
- * damaged, so the result is capped by the next entry's offset and by the record count. The record count is not used if
- * it would put the end of the batch below the requested offset. That can happen after compaction, when a batch spans
- * more offsets than it has records.
+ * Estimates the last offset of a batch whose checksum is wrong. The last offset in its header (`stated`) may be
+ * corrupt, so the function takes the lowest of three values: `stated`, the offset just before the next entry, and the
+ * last offset implied by the record count.
+ *
+ * The third value is ignored if it is below the requested offset (`from`). It can be too low because a compacted batch
+ * has fewer records than offsets.
  */
 function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
   const firstOffset = entry.readBigInt64BE(0);

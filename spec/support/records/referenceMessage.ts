@@ -22,8 +22,8 @@ export interface Entry {
 
 /** Reads one entry of format 0 or 1: offset, size, checksum, magic, attributes, timestamp (format 1), key and value. */
 export function readEntry(entry: Buffer, offset: bigint, wrapper: TimeOfWrapper | null): Entry {
-  // If this entry is damaged, the error reports these offsets as lost. For a compressed set, the first offset is
-  // unknown, because the wrapper has only the offset of its last inner message.
+  // `lost` is the offset range that an error reports as unreadable if this entry is damaged. For a compressed set, the
+  // start of the range is unknown (null), because the wrapper has only the offset of its last inner message.
   const lost = { firstOffset: (entry.readUInt8(17) & 7) === 0 ? offset : null, lastOffset: offset };
   const reader = new SlowReader(entry.subarray(12));
   const checksum = BigInt.asUintN(32, reader.int(4));
