@@ -7,9 +7,9 @@ import type { RewrittenLog } from './RewrittenLog';
 import type { Violation } from './Violation';
 
 /**
- * A weaker check for lost messages. It replaces the usual offset rules if the members may not have noticed that the log
- * was truncated or recreated. The members may then skip new messages that reuse the offsets of removed ones, but must
- * process all other messages.
+ * Checks for lost messages in a log that was truncated or recreated, possibly without the members noticing. New
+ * messages reuse the offsets of the removed ones, so a member that did not notice may skip them. All other messages
+ * must be processed. For such a log, this weaker check replaces the usual offset rules.
  */
 export function* nothingElseIsLost(history: History, log: RewrittenLog): Iterable<Violation> {
   const rule = 'nothing is lost';

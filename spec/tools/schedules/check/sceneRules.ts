@@ -10,8 +10,8 @@ import { Progress } from './Progress';
 import type { Violation } from './Violation';
 
 /**
- * The longest that a message may wait while `notBefore` delays another partition. The limit allows time for a fetch in
- * flight, for a batch to fill up, and for earlier messages to be processed.
+ * The maximum time from producing a message to delivering it, while the `notBefore` option delays a different
+ * partition. The limit allows for a fetch in flight, for a batch to fill up, and for earlier messages to be processed.
  */
 const NEIGHBOUR_LIMIT_MS = 2_000;
 

@@ -3,8 +3,9 @@ import { History, type Entry } from './History';
 import { partitionHistories } from './partitionHistories';
 
 /**
- * The situation "a start in old history" is counted only if the partition's first message is older than this. Members
- * allow a margin of up to 5 minutes when they decide whether a partition is older than their group.
+ * The minimum age of a partition's first message for an offset reset to count as "a start in old history". Younger
+ * messages do not count, because members allow a margin of up to 5 minutes when they use message timestamps to decide
+ * whether a partition is older than their group.
  */
 const OLD_MS = 5 * 60_000;
 /** How long a member waits for a DNS look-up before it uses the last known addresses. */
@@ -75,8 +76,8 @@ function deliveriesWithOneSlot(history: History): number {
 }
 
 /**
- * Counts the messages with `HOT_KEY` (the key of half of all messages in some runs) that were delivered more than a
- * second after a message with a higher offset.
+ * Counts the messages with `HOT_KEY` that were delivered more than a second after a later message of the same
+ * partition. In some runs, half of all messages have this key.
  */
 function waitsBehindHotKey(history: History): number {
   if (!history.all('delivered').some(({ key }) => key === HOT_KEY)) return 0;

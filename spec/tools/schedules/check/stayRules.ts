@@ -37,8 +37,8 @@ import type { Violation } from './Violation';
 const rule = 'what stays goes on';
 
 /**
- * The longest that a message may wait in the log while its stream is idle. This is enough time for a few fetches over
- * the slowest network that a schedule uses outside of faults.
+ * The longest time that a message may stay undelivered while the stream that should deliver it is idle. This is enough
+ * for a few fetches at the highest network latency that the tests use when no fault is active.
  */
 const WAIT_LIMIT_MS = 300;
 

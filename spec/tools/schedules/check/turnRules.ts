@@ -7,8 +7,8 @@ const rule = 'partitions take turns';
 
 /**
  * The number of messages over which fairness is measured: while one partition delivers this many, every other partition
- * must deliver at least half as many. A much shorter window would report false violations, because even with fair
- * turns, the other partition's fetches can fall just before and just after the window.
+ * must deliver at least half as many. Messages arrive one fetch at a time, so a much shorter window could fall between
+ * two fetches of a fairly served partition and report a false violation.
  */
 const WINDOW = 8 * MESSAGES_PER_FETCH;
 

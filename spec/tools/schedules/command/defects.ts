@@ -8,8 +8,9 @@ export interface Defect {
   /** The rule that the checker must report as violated. */
   readonly rule: Rule;
   /**
-   * The seed that last found the defect (default 1). CI plays this seed, and a search for the defect starts from it. If
-   * the seed is in the series `MIGRATIONS` or `CONSUMER_PROTOCOL`, only the seeds of that series are searched.
+   * The seed that exposed this defect most recently (default 1). CI plays this seed. The spec that checks whether the
+   * defect is found tries this seed first, and then the following ones. If the seed belongs to `MIGRATIONS` or
+   * `CONSUMER_PROTOCOL` (see plan/scheduleOf.ts), the spec tries only seeds of the same series.
    */
   readonly searchFrom?: number;
   readonly edits: readonly Edit[];

@@ -25,8 +25,8 @@ export interface Run {
   readonly commit?: string | undefined;
   readonly keepsTraces?: boolean;
   /**
-   * Whether to count how often each of the checker's exceptions (cases in which a rule is relaxed) was needed. Counting
-   * takes longer than the check itself.
+   * Whether to count how many rule violations were excused by each exception in check/exceptions. Counting them takes
+   * longer than checking the rules.
    */
   readonly countsExceptions?: boolean;
   /** Called after each seed. Return 'stop' to prevent more seeds from starting. */

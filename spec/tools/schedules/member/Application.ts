@@ -53,8 +53,8 @@ export class Application {
    */
   readonly #signal = new AbortController().signal;
   /**
-   * The connector and the object that calls it. Set to null when the program ends, so that the connector can be
-   * garbage-collected.
+   * The connector, and the helper that makes random seek, pause and commit calls on it. This field is set to null when
+   * `run` ends, so that the connector can be garbage-collected.
    */
   #running: { readonly connector: ZookeeperConsumerConnector; readonly calls: Calls } | null = null;
   #workMs: number;
@@ -67,8 +67,8 @@ export class Application {
   #changes = Promise.resolve();
   readonly #loops: Promise<void>[] = [];
   /**
-   * The loops of the topics that are still subscribed, by topic. If such a loop ends before shutdown, a crash is
-   * recorded.
+   * The promises of the running consume loops, for each topic that is still subscribed. These loops must run until
+   * shutdown. If one ends earlier, the application records a crash.
    */
   readonly #wanted = new Map<string | null, Promise<void>[]>();
   readonly #remains: WeakRef<object>[] = [];

@@ -6,15 +6,15 @@ import { LATE_KEY, LONG_DELAY_MS } from '../plan/Schedule';
 import type { Recorder } from './recordEvents';
 
 /**
- * Each randomly delayed message gets one of these two values as its maximum delay. 3 s is longer than the drain timeout
- * of any run that injects random faults (at most 2 s), so a delay can outlast a drain. It is still shorter than the
- * time that a group is given to settle after the faults.
+ * The upper bounds for a message's random delay; one of them is picked for each message. 3 s lets a delay outlast the
+ * time that a rebalance waits for running handlers (the drain timeout, at most 2 s in runs with random faults). Yet 3 s
+ * is shorter than the time that the group gets to recover after the faults.
  */
 const LONGEST_DELAYS_MS = [300, 3_000];
 
 /**
- * Provides the `notBefore` option for a member's loops. It delays a random share of the messages until `calm` is
- * aborted.
+ * Provides the `notBefore` option for a member's loops. The option delays a random share of the messages, until the
+ * signal `calm` is aborted to let the group settle or the member shut down.
  */
 export class Delays {
   readonly #share: number;

@@ -10,8 +10,8 @@ export class Tasks {
   }
 
   /**
-   * Aborted when the application must stop its random seeks, pauses, delays and failures, so that the group can settle
-   * or the member can shut down.
+   * A signal that tells the application to stop its random seeks, pauses, delays and failures. It is aborted so that
+   * the group can settle or the member can shut down.
    */
   get calm(): AbortSignal {
     return this.#calming.signal;

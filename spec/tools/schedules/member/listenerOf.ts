@@ -12,7 +12,10 @@ interface Surroundings {
   readonly tasks: Tasks;
   readonly draw: Draw;
   readonly record: Recorder;
-  /** Records the member's partitions. A new partition counts as owned as soon as `beforeStartingFetchers` is called. */
+  /**
+   * Records which partitions the member owns. The listener calls this at the start of `beforeStartingFetchers`, because
+   * newly assigned partitions count as owned from that moment.
+   */
   readonly recordOwned: () => void;
 }
 

@@ -9,8 +9,8 @@ import type { Latency, NetworkFault } from '../plan/Schedule';
 import type { Protocol } from './Protocol';
 
 /**
- * When a `silence` fault ends, the frames that it has held back arrive within this time. So a frame on an old
- * connection may arrive after the frames on a newer connection.
+ * A `silence` fault holds back a connection's frames. When the fault ends, they are delivered after a random delay of
+ * up to this long. They may therefore arrive after frames that were sent later on a new connection.
  */
 export const RESEND_MS = 500;
 /** How long a coordinator tries to replicate a commit: the default of `offsets.commit.timeout.ms`. */

@@ -15,8 +15,8 @@ import { zookeeperProtocol } from './zookeeperProtocol';
 /** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
 export class Gateway {
   /**
-   * If set, the proxies imitate a broker that is cut off from its cluster but still acts as the coordinator. `broker`
-   * is that broker's id, and `kafka` is its release.
+   * If set, the proxy for the broker with the id `broker` imitates a stale coordinator: one that is cut off from its
+   * cluster and does not know that it has been replaced. `kafka` is the Kafka version to imitate.
    */
   deposed: { readonly broker: number; readonly kafka: string } | null = null;
   #latency: Latency;

@@ -73,9 +73,9 @@ export const kafkaProtocol: Protocol = {
     const request = new KafkaRequest(frame);
     const errors = request.api && ERRORS[request.api];
     if (errors === undefined) return null;
-    // Also inject FENCED_MEMBER_EPOCH. A real coordinator sends this error after two of its responses were lost, yet
-    // keeps the member in the group. Inject it only for a positive epoch: a coordinator never sends it to a leaving
-    // member (negative epoch), and joining members (epoch 0) are skipped too.
+    // Also inject FENCED_MEMBER_EPOCH, but only if the heartbeat's epoch is positive, which excludes joining members
+    // (epoch 0) and leaving members (negative epoch). A real coordinator never sends this error to a leaving member. It
+    // does send it to a member that has missed two responses, and keeps that member in the group.
     const mayBeFenced = (request.as('ConsumerGroupHeartbeat')?.memberEpoch ?? 0) > 0;
     return request.refusal(errorCodeOf(draw.one(mayBeFenced ? [...errors, 'FENCED_MEMBER_EPOCH'] : errors)));
   },

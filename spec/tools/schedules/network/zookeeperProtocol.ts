@@ -21,8 +21,8 @@ export const zookeeperProtocol: Protocol = {
 
   isWrite(request) {
     const operation = request.readInt32BE(4);
-    // Judge a multi request by its first operation. A member's registration starts with a write, whereas its heartbeat
-    // only checks a znode.
+    // A multi request counts as a write if its first operation is a write. That is enough to tell a member's multi
+    // requests apart: its registration starts with a write, whereas its heartbeat only checks a znode.
     return [CREATE, DELETE, SET_DATA].includes(operation === MULTI ? request.readInt32BE(8) : operation);
   },
 

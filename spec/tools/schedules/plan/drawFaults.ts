@@ -88,8 +88,9 @@ export function drawFaults(
       settings: { ...drawn.settings, ...(id !== undefined && { 'group.instance.id': id }) },
     };
     live.set(plan.name, plan);
-    // With the classic protocol, the predecessor is killed before its successor starts. With Kafka 4's protocol, the
-    // coordinator makes the successor wait instead.
+    // A new member may take the place of one that has left or was killed. With the classic protocol, `replaces` has the
+    // old member's process killed before the new one starts. With `group.protocol=consumer`, that is not needed,
+    // because the coordinator makes the new member wait.
     return {
       kind: 'join',
       member: plan.name,
@@ -230,8 +231,8 @@ export function drawFaults(
     if (action === null) continue;
     // Some gaps between faults are short, so that a fault hits the rebalance that the previous fault has caused.
     startMs += draw.number(draw.one([30, 300, sessionMs / 3, sessionMs / 3, sessionMs]));
-    // Stalls get longer durations (in session timeouts), so that most last until another member has taken over the
-    // partitions.
+    // The fault's maximum duration is one of these multiples of the session timeout. Stalls get larger multiples, so
+    // that most stalls last until another member has taken over the stalled member's partitions.
     const sessions = action.kind === 'stall' ? [0.3, 2.5, 4] : [0.3, 1, 2.5];
     const longestMs =
       action.kind === 'slow work' ? sessionMs / 2 + 2 * drainMs : draw.one(sessions) * sessionMs;
