@@ -24,9 +24,9 @@ export const writtenAfterLastSurvey = exception(
 );
 
 /**
- * When a member seeks forward, counts every message from its oldest unfinished message up to the seek's target as
- * skipped rather than lost. This holds even if the work on that message began before a rebalance. After a seek, the
- * member ignores the results of work that was still in progress.
+ * Allows a forward seek to also skip the earlier messages that the member was still processing, even if that work began
+ * before a rebalance. After a seek, the member ignores the results of such work. So the checker counts every message
+ * from the oldest unfinished one up to the seek's target as skipped rather than lost.
  * See docs/reference/streams.md#concurrent-processing.
  */
 export const seekPassesWorkInProgress = exception(

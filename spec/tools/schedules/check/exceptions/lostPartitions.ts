@@ -116,9 +116,10 @@ export const formerOwnerDeletedNewNode = exception((history, { partition, end, t
 const HEARTBEAT_MS = 5_000;
 
 /**
- * Allows a member to lose its partitions if it gets no assignment for about `max.poll.interval.ms` after a JoinGroup.
- * On Kafka 0.9, the limit is at most one session timeout. After that time, the coordinator removes the members that
- * have not joined. The member cannot tell whether its JoinGroup arrived, so it must assume that it was removed.
+ * Allows a member to lose its partitions if it has waited about `max.poll.interval.ms` for an assignment after sending
+ * a JoinGroup. On Kafka 0.9, the session timeout applies instead if it is shorter. After that time, the coordinator
+ * removes the members that have not joined. The member cannot tell whether its JoinGroup arrived, so it must assume
+ * that it was removed.
  * See "If a rebalance outlasts" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const rebalanceOutlastedItsTimeout = exception((history, { member, side, end, toMs }: Ownership) => {
@@ -157,10 +158,10 @@ export const leaderDidNotAssign = exception((history, { member, side, end, toMs 
 });
 
 /**
- * Allows a member with the classic protocol to lose its partitions, or to fail its final commit, because of
- * ILLEGAL_GENERATION. The group must also have had members with Kafka 4's protocol. When the last of those members
- * leaves, the coordinator makes the group epoch the new generation, and the classic member may still have an older
- * generation.
+ * Allows a classic-protocol member to lose its partitions, or to fail its final commit, with ILLEGAL_GENERATION. This
+ * applies only to groups that have also had members using Kafka 4's protocol. When the last such member leaves, the
+ * coordinator converts the group back to the classic protocol, and uses the group epoch as the new generation. The
+ * classic member's generation may then be out of date.
  * See "When the group converts back" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackToClassic = exception(
@@ -194,8 +195,8 @@ const INITIAL_DELAY_MS = 3_000;
 
 /**
  * Allows commits to Kafka to fail for about a session timeout, if a fault delayed a JoinGroup until the group had
- * migrated back to ZooKeeper. That JoinGroup gives the coordinator's group a member again, and the coordinator then
- * refuses commits from non-members.
+ * migrated back to ZooKeeper. The coordinator accepts the late JoinGroup, so it no longer sees the group as empty. It
+ * then refuses commits from the ZooKeeper members, because they have not joined through it.
  * See docs/reference/migrating.md#limits.
  */
 export const joinDelayedUntilAfterReturn = exception(

@@ -105,10 +105,10 @@ export function disappearedNode(
 }
 
 /**
- * Allows a cooperative member with the classic protocol to keep acting as the owner of a revoked partition, although
- * another member already has the partition. This happens if a member with Kafka 4's protocol joins before the partition
- * is released. The coordinator then converts the group, and assumes that each classic member owns only its last
- * assignment.
+ * Allows a cooperative member with the classic protocol to keep acting as the owner of a revoked partition that another
+ * member already has. This happens if a member with Kafka 4's protocol joins before the classic member has released the
+ * partition. The coordinator converts the group to that protocol, and treats the partition as free, because it is not
+ * in the classic member's last assignment.
  * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedDuringRelease = exception(
@@ -120,7 +120,8 @@ export const groupConvertedDuringRelease = exception(
     const assignments = history.of(member, 'assignment');
     const revoking = assignments.find((one) => one.atMs >= join.atMs);
     if (revoking?.partitions.includes(partition) !== false) return false;
-    // If the member has had to join several times, it has missed assignments that may have revoked the partition already.
+    // If the member joined several times without getting an assignment, the first of those rebalances may already have
+    // revoked the partition.
     const assignedMs = assignments.findLast((one) => one.atMs < join.atMs)?.atMs ?? 0;
     const first = joins.find((one) => one.atMs > assignedMs) ?? join;
     const revokedMs = first === join ? revoking.atMs : first.atMs;
@@ -131,11 +132,11 @@ export const groupConvertedDuringRelease = exception(
 );
 
 /**
- * Allows a member with the classic protocol to act as the owner for up to one session timeout after the coordinator has
- * converted the group twice: back to the classic protocol, and then to Kafka 4's protocol again. Both conversions must
- * have happened since the member's last assignment. In the first conversion, the coordinator records the member's
- * target assignment as if the member had received it. In the second, the coordinator assumes that the member owns only
- * the partitions of that assignment.
+ * Applies when, since a classic-protocol member's last assignment, the coordinator has converted the group back to the
+ * classic protocol and then to Kafka 4's protocol again. The member may keep acting as the owner of its old partitions
+ * for one session timeout after the second conversion. The two conversions make the coordinator assume that the member
+ * already has its target assignment, which the member never received. So the coordinator may give the member's old
+ * partitions to others without revoking them.
  * See "Wait for each rebalance" in docs/reference/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackAndForth = exception((history, { member }: MemberPartition, atMs: number) => {

@@ -154,8 +154,8 @@ export const waitEndsWithRefusedJoin = exception(
 );
 
 /**
- * Allows a call that is waiting for partitions to reject if the member had a fault. The fault may date from up to one
- * session timeout before `sinceMs`, when the member gave up its last partition.
+ * Allows a call that is waiting for partitions to reject if the member had a fault. `sinceMs` is the time at which the
+ * member gave up its last partition. A fault counts from one session timeout before `sinceMs` until the call ends.
  * See "The servers are unreachable" in docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const waitEndsWithFault = exception((history, { member, endMs }: Call, sinceMs: number) =>

@@ -97,9 +97,9 @@ export const releaseAfterFailedListener = exception(
 export const releaseBySlowStream = exception(hadSlowStream);
 
 /**
- * Allows a member to release a partition in order to return it to a slow stream. That stream gave up the partition when
- * it exceeded `max.poll.interval.ms`, and another stream of the same member took over. The return may happen any time
- * later, because the takeover may itself have taken a long time.
+ * Applies when a stream exceeded `max.poll.interval.ms`, and another stream of the same member took over its partition.
+ * Allows the member to release the partition in order to give it back to the first stream. There is no time limit for
+ * this release, because the takeover itself may have taken a long time.
  * See docs/reference/groups.md#slow-messages.
  */
 export const returnToSlowStream = exception(
@@ -111,15 +111,15 @@ export const returnToSlowStream = exception(
 );
 
 /**
- * A stream can exceed `max.poll.interval.ms` this much sooner than the history suggests. This is the longest time that
- * decoding a message takes. Decoding counts towards that limit, but happens before the history records the delivery.
+ * The longest time that decoding a message takes. Decoding counts towards `max.poll.interval.ms`, but happens before
+ * the history records the delivery. So a stream can exceed that limit this much sooner than the history suggests.
  */
 const DECODING_MS = 200;
 
 /**
- * Whether a slow stream can explain why `owner` stopped reading. That is so if the member spent longer than
- * `max.poll.interval.ms` on a message, and either was still processing it when it stopped reading or had finished less
- * than one session timeout earlier.
+ * Whether a slow stream can explain why `owner` stopped reading. The member must have spent longer than
+ * `max.poll.interval.ms` on one message. When `owner` stopped reading, that work must have been still in progress, or
+ * have ended less than one session timeout earlier.
  */
 export function hadSlowStream(history: History, owner: Ownership): boolean {
   const { maxPollMs, sessionMs } = history.rules;
@@ -161,8 +161,8 @@ export const registrationMayHaveChangedAssignment = exception((history, { fromMs
 );
 
 /**
- * The faults that `faultMayHaveChangedAssignment` ignores. If they change the assignment at all, the history shows that
- * as a change of a member's registration.
+ * The faults that do not excuse a needless release in `faultMayHaveChangedAssignment`. They can change the assignment
+ * only by changing a member's registration znode, and the checker allows for such changes separately.
  */
 const WITHOUT_LATE_EFFECT: readonly Fault['kind'][] = ['join', 'slow work', 'add streams', 'remove streams'];
 

@@ -86,9 +86,9 @@ export const releaseCancelsRetry = exception(
 );
 
 /**
- * Allows repeats after a release if the application had ended the stream's loop. The message at which the application
- * left the loop does not count as processed. Also, if later messages have overtaken a waiting message, no loop is left
- * to process that message. The repeats may start at the first message that was unfinished when the release began.
+ * Allows repeats after a release if the application had ended the stream's loop. Without a loop, two kinds of message
+ * stay unprocessed: the message at which the application left the loop, and any queued message that later messages have
+ * overtaken. The repeats may start at the first message that was unfinished when the release began.
  * See docs/reference/delivery.md#leaving-the-loop and docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const releaseWithoutLoop = exception((history, owner: Ownership) =>
@@ -131,9 +131,9 @@ export const partlyMarkedBatchIsOvertaken = exception(
 );
 
 /**
- * Applies when a loop finished a message ahead of earlier messages, and was then aborted or rejected. Allows repeats
- * from that message on, unless the stream's next loop has reached a later message. The position to commit moves past
- * such a message only once the next loop has passed it.
+ * Applies when a stream's loop finished a message while earlier messages were unfinished, and the loop was then aborted
+ * or rejected. The member cannot commit the finished message until the stream's next loop has got past it. If the
+ * partition is released before then, that message and later ones may be repeated.
  * See "an aborted loop" in docs/reference/streams.md#rebalance-and-shutdown.
  */
 export const earlierLoopFinishedAhead = exception(
@@ -166,9 +166,9 @@ export const formerOwnerStillDelivers = exception(
 );
 
 /**
- * Applies when there was a seek, and the previous owner is excused from its final commit. Repeats may then start at the
- * offset of any commit that was sent since the last confirmed commit and was not refused. Because of the seek, such an
- * offset can be lower than the confirmed offset.
+ * Allows the next owner to start below the last confirmed commit, if there was a seek and the previous owner did not
+ * have to make a final commit. After a seek back, a later commit can have a lower offset than the confirmed one. So
+ * repeats may start at the offset of any later commit that was not refused.
  * Limit of the measurement: an unconfirmed commit may have been stored without a response, or after the partition was
  * lost.
  */
@@ -185,9 +185,9 @@ export const commitAfterSeekMayBeLower = exception(
 );
 
 /**
- * Applies when a member seeks back, releases the partition without committing the seek, and gets the partition straight
- * back. The member may then repeat the messages that the release interrupted, even below the stored offset, because it
- * continues at its own position instead of at the stored offset.
+ * Applies when a member seeks back, releases the partition without committing the new position, and gets the partition
+ * straight back. The member then continues at its own position, which may be below the stored offset. So it may deliver
+ * the messages that were unfinished at the release again, even those below the stored offset.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const sameMemberResumesAfterSeek = exception(
@@ -209,10 +209,10 @@ export const sameMemberReturnsToRefusedSeek = exception(
 );
 
 /**
- * Returns the lowest target offset of the seeks that were rejected with `NOT_OWNED` after the member had released the
- * partition, and before it got the partition straight back as `owner`. Returns Infinity if there was no such seek, or
- * if the same member was not the previous owner. A seek to `'earliest'` counts as offset 0, because the history records
- * both alike.
+ * Applies when the member of `owner` released the partition and got it straight back. Looks at the member's seeks that
+ * were rejected with `NOT_OWNED` in between, and returns their lowest target offset. Returns Infinity if there was no
+ * such seek, or if the previous owner was not this member. A seek to `'earliest'` counts as offset 0, because the
+ * history records it that way.
  */
 export function refusedSeekBefore(
   history: History,

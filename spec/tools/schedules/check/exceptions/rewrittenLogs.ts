@@ -57,10 +57,10 @@ export const positionIsInOldLog = exception((_history, log: RewrittenLog, positi
 );
 
 /**
- * Applies when an owner started before a truncation or recreation, and the log was then cut below the owner's start
- * position. The checker treats the owner as having started at the offset of the cut. Unlike `positionIsInOldLog`, this
- * also covers a start position beyond the processed messages. Such a position occurs when a member gets a partition
- * straight back, and continues after the messages that it is still processing.
+ * Applies when a truncation or recreation cuts the log below the position at which an owner had already started. The
+ * checker then treats the owner as having started at the offset of the cut. `positionIsInOldLog` is not enough here,
+ * because it misses a start position beyond the last processed message. A member starts at such a position if it gets a
+ * partition straight back while it is still processing some of the partition's messages.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const ownerStartedInOldLog = exception(
@@ -69,9 +69,9 @@ export const ownerStartedInOldLog = exception(
 );
 
 /**
- * After a truncation, judges the renewal of a stored offset as if it were the original commit. A renewal commits the
- * offset again unchanged, with its old leader epoch. So the offset may still point into removed messages, even if the
- * member has since read that far in the new log.
+ * Applies when, after a truncation, a member commits the stored offset again to keep it from expiring. The checker
+ * judges this renewal as if it were the original commit, because the renewal keeps the original leader epoch. So the
+ * offset may still point into removed messages, even if the member has since read that far in the new log.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalKeepsTruncatedOffset = exception(
@@ -114,7 +114,8 @@ export const truncatedOffsetFromZookeeper = exception(
 
 /**
  * Allows skips and repeats after a topic was recreated on brokers without topic ids. Members then miss the recreation,
- * and keep their old offsets. This does not apply to members that are sure to watch the topic in ZooKeeper.
+ * and keep their old offsets. This does not apply to members that use ZooKeeper and are not set up to migrate, because
+ * they notice the recreation through a ZooKeeper watch.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const recreationWithoutTopicIds = exception(
@@ -204,10 +205,10 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
 });
 
 /**
- * Allows repeats, and a lower stored offset, if a member notices that a topic was recreated only after it has taken
- * over one of the topic's partitions. The member must have subscribed to the old topic. The stored offset that it finds
- * is valid for the new topic. But offsets carry no topic id, so the member must assume that the offset belongs to the
- * old topic.
+ * Applies when a member that subscribed to a topic before it was recreated takes over one of the new topic's
+ * partitions, and only then notices the recreation. Offsets carry no topic id, so the member must assume that the
+ * stored offset belongs to the old topic, and discards it although it is valid. The member may then repeat messages,
+ * and commit a lower offset.
  * See "before it has noticed" in docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerNoticesRecreationLate = exception(

@@ -13,8 +13,8 @@ export const keysOvertakeAfterSeek = exception(
 );
 
 /**
- * If a member called a seek before it owned the partition, assumes that the member started at the stored offset, and
- * allows the seek to skip the messages from that offset on.
+ * Applies when a member calls a seek before it owns the partition. The checker assumes that the member started at the
+ * stored offset, and allows the seek to skip the messages from there to the seek's target.
  * Limit of the measurement: such a seek waits for the rebalance, and moves the position before the history records the
  * member's start position.
  */

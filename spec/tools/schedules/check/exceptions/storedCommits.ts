@@ -172,10 +172,10 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
 });
 
 /**
- * Without automatic commits, allows a member to commit an offset that the application has not asked for, if the member
- * has reason to believe that this offset is already stored. A member commits the stored offset again to keep Kafka from
- * expiring it, or to add a migration mark. The same offset must have been committed before without being refused.
- * Neither this member nor an earlier owner may have overwritten it since.
+ * Without automatic commits, allows a member to commit an offset that it believes is already stored, although the
+ * application has not asked for it. Members do this to keep Kafka from expiring the offset, or to record a migration in
+ * the offset's metadata. The history must show an earlier commit of the same offset that was not refused, and that
+ * neither this member nor an earlier owner has overwritten.
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffset = exception(
@@ -201,8 +201,9 @@ export const renewalRepeatsOffset = exception(
 );
 
 /**
- * Without automatic commits, allows a migrating member to commit -1 although the application has not asked for it. Such
- * a commit stores the migration mark for a partition that has no offset, and all clients read -1 as "no offset".
+ * Without automatic commits, allows a migrating member to commit -1 although the application has not asked for it. A
+ * migration records a mark in the metadata of each partition's offset. If a partition has no offset, the member commits
+ * the mark with -1, which all clients read as "no offset".
  * See docs/reference/migrating.md#starting-without-zookeeper.
  */
 export const markWithoutOffset = exception(

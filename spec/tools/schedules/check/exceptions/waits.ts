@@ -50,10 +50,10 @@ export const renewalHoldsMessageMs = tolerance((history, member: string, { fromM
 });
 
 /**
- * Allows a message to wait longer if its stream was recently busy. The extra time is the total time for which the
- * stream was busy in the 2 s before it became idle. While a stream's queue is full, fetches omit its partitions, and
- * each fetch waits longer at the broker for messages of other partitions. The last such fetch may still be in flight
- * when the stream becomes idle.
+ * Allows a message to wait longer if its stream was recently busy. While a stream's queue is full, fetches omit the
+ * stream's partitions, and wait longer and longer at the broker. Such a fetch may still be in flight when the stream
+ * becomes idle, and delays the stream's next message. The extra time equals the time that the stream spent busy during
+ * the 2 s before it became idle.
  * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const fetchOmitsBusyStreamMs = tolerance((_history, busy: readonly Period[]) => {
@@ -62,10 +62,10 @@ export const fetchOmitsBusyStreamMs = tolerance((_history, busy: readonly Period
 });
 
 /**
- * Allows a message to wait if the member got its partition before `createMessageStreams` resolved. The message may wait
- * until that call resolves. After that, it may wait as long again as the member has owned the partition so far, but at
- * most 2 s. The member fetches before the application has the stream, so the stream's queue fills up, and the fetch in
- * flight omits the partition.
+ * Allows a message to wait if the member got its partition before `createMessageStreams` resolved. Nothing reads the
+ * stream until that call resolves, so the stream's queue fills up, and fetches omit the partition. Such a fetch may
+ * still be in flight afterwards. So the message may wait until the call resolves, plus the time for which the member
+ * had owned the partition by then, capped at 2 s.
  * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const fetchOmitsUnreadStreamMs = tolerance(
@@ -152,11 +152,11 @@ export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent
 }
 
 /**
- * If a member has memory for only one fetch per partition, allows one partition to deliver just a quarter as many
- * messages as another. The usual minimum is half. Such a member cannot prefetch, and each fetch for the partition has
- * to wait for an idle stream's fetch from the same broker. That wait does not get shorter when the stream is faster. So
- * for the fastest loop, `forEachBatch` with `order: 'none'`, the minimum is an eighth, which equals the messages of one
- * fetch.
+ * Normally, a partition must deliver at least half as many messages as another with the same backlog. If the member has
+ * memory for only one fetch per partition, a quarter is enough. Such a member cannot prefetch, so each of the
+ * partition's fetches first waits for an idle stream's fetch from the same broker. The faster the loop, the more
+ * messages other partitions deliver during that wait. So for the fastest loop, `forEachBatch` with `order: 'none'`, an
+ * eighth is enough, which is one fetch's worth of messages.
  * See docs/reference/streams.md#fairness-between-partitions.
  */
 export const littleMemoryAllowsUnevenTurns = exception((history, member: string, share: number) => {
