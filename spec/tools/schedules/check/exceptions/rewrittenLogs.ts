@@ -197,7 +197,13 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
   const stored = partition.commits.filter(({ outcome }) => outcome === 'stored');
   return partition.ownerships.some(({ member, position, fromMs }) => {
     if (rewrite.cause !== 'recreation' || position >= 0 || fromMs < rewrite.atMs) return false;
-    const before = stored.filter((one) => one.atMs < fromMs);
+    // When a migration gives a member a partition, the member first commits the stored offset again, only to mark it
+    // with the phase. That commit does not replace the offset that the member remembers from the old topic.
+    const previous = partition.ownerships.findLast((one) => one.member === member && one.fromMs < fromMs);
+    const sinceMs = Math.max(previous?.toMs ?? 0, rewrite.atMs);
+    const onlyMarks = (one: Commit): boolean =>
+      one.member === member && one.isMarked === true && one.sentMs > sinceMs;
+    const before = stored.filter((one) => one.atMs < fromMs && !onlyMarks(one));
     const own = before.findLast((one) => one.member === member);
     const last = before.at(-1);
     return own !== undefined && own.atMs < rewrite.atMs && last !== own && last?.offset === own.offset;
