@@ -14,9 +14,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Runs members of one group, each in a thread. The commands on stdin and the output lines have the same format as in
- * clients/connectorGroup.ts.
- * Arguments: [SETTING VALUE]...
+ * Runs members of one group, each in a thread. Reads the commands "join MEMBER TOPIC..." and "leave MEMBER" from stdin.
+ * Prints "rebalanced MEMBER TIME" after each rebalance, and "read MEMBER TIME TOPIC/PARTITION OFFSET TIMESTAMP" for each
+ * message, as clients/connectorGroup.ts does.
+ * Arguments: the consumer's settings, as [SETTING VALUE]...
  */
 public class Group {
     private static final long PRINT_INTERVAL_MS = 100;

@@ -64,7 +64,10 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
     return this.admin.migrationStatus(this.name);
   }
 
-  /** Adds a member, and resolves when it has read and committed the three messages of each partition. */
+  /**
+   * Adds a member, and resolves when it has read and committed the three messages that `CommandedGroup.on` wrote to each
+   * partition.
+   */
   async joinAndCommit(options?: JoinOptions): Promise<LocalMember> {
     const member = await this.join(options);
     await this.#commit(member, 3);

@@ -32,7 +32,7 @@ export interface KafkaMessage extends Pick<KafkaLayout, 'fields'> {
   readonly sample: Buffer;
 }
 
-/** Returns the schemas of Kafka 3.9.1, which still has all old versions. */
+/** Returns the request and response schemas of Kafka 3.9.1, which still defines each API from version 0 on. */
 export function kafkaSchemas(): readonly KafkaSchema[] {
   return schemasIn('kafkaSchemas.json');
 }

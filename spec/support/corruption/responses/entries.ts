@@ -68,7 +68,10 @@ export interface Payload {
   readonly codec: number;
   readonly magic: number;
   readonly bytes: Buffer;
-  /** Returns a copy of the entry with this payload and codec, and with updated size fields. */
+  /**
+   * Returns a copy of the enclosing message or batch, with its payload replaced by `bytes` and its size fields updated.
+   * If `codec` is given, it replaces the codec in the attributes.
+   */
   with(bytes: Buffer, codec?: number): Buffer;
 }
 

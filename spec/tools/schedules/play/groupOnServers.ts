@@ -1,4 +1,7 @@
-/** Reads and changes the group's state directly on the servers, without using the library under test. */
+/**
+ * Reads and changes the group's state directly on the servers, without a connector. The library under test is used here
+ * only to decode ConsumerGroupDescribe responses.
+ */
 import { CONSUMER_GROUP_DESCRIBE } from '../../../../lib/kafka/protocol/consumerGroupDescribe';
 import { ByteReader as FlexibleReader } from '../../../../lib/kafka/protocol/encoding/ByteReader';
 import { ZookeeperAdmin } from '../../../support/cluster/ZookeeperAdmin';

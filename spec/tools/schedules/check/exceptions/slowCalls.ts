@@ -47,8 +47,9 @@ export const callWaitsOnSlowNetwork = exception((history, { member, request, atM
 });
 
 /**
- * Allows a seek or commit to outlast the drain timeout if the member or a server had a fault during the call, or up to
- * one session timeout before the call.
+ * A seek or commit that keeps a rebalance waiting until `rebalance.drain.timeout.ms` expires normally counts as a
+ * deadlock. Allows such a call if the member or a server had a fault that can make requests fail, at any time from one
+ * session timeout before the call until that expiry.
  * Limit of the measurement: the history does not show whether the call was waiting for a response or for the rebalance.
  */
 export const callWaitsDuringFault = exception((history, { member, atMs }: Call, timeoutMs: number) =>
