@@ -5,7 +5,8 @@ import { Producer } from './produce/Producer';
 const LIMIT_MS = 60_000;
 
 /**
- * Writes the values as one batch. Only the first broker is asked for metadata, because specs may cut off the others.
+ * Produces `values` to one partition as a single batch. Only the first broker is asked for metadata, because a spec may
+ * have made the other brokers unreachable.
  */
 export async function produceValues(
   { brokers }: { readonly brokers: readonly BrokerAddress[] },

@@ -15,13 +15,13 @@ const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([3, 5, 6, 19]);
 const RETRY_DELAY_MS = 30;
 
 export interface ProducerOptions {
-  /** Some or all of the cluster's brokers. */
+  /** The bootstrap brokers, which the producer asks for partition leaders. The list does not need to be complete. */
   readonly brokers: readonly BrokerAddress[];
-  /** The maximum time for one call, including retries. */
+  /** The maximum time for one call of `send`, `sendRaw` or `offset`, including retries. */
   readonly timeoutMs?: number;
   /**
-   * The timeout of a single attempt. An attempt that times out is retried if `timeoutMs` has not passed yet. Default:
-   * `timeoutMs`, so such an attempt is not retried.
+   * The timeout of a single request to a broker. After such a timeout, the producer retries until `timeoutMs` has
+   * passed. The default equals `timeoutMs`, which leaves no time for that retry.
    */
   readonly attemptMs?: number;
   /** The message format for sends that do not specify one. Default: 0. Kafka 4 needs format 2. */
@@ -41,7 +41,7 @@ export class Producer implements AsyncDisposable {
   readonly #magic: 0 | 1 | 2;
   /** The connections by "host:port". */
   readonly #connections = new Map<string, BrokerConnection>();
-  /** The known leaders by "topic/partition". An entry is removed after an error, so that it is looked up again. */
+  /** The cached partition leaders by "topic/partition". A leader is looked up again after a retriable error. */
   readonly #leaders = new Map<string, BrokerAddress>();
   #closed = false;
 

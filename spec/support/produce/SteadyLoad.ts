@@ -22,8 +22,8 @@ const LIMIT_MS = 90_000;
 
 /**
  * Produces unique values to all partitions of a topic until it is stopped. Each partition has its own loop, so an
- * unavailable broker delays only its own partitions. A send is retried until a broker confirms it, so some values may
- * be in the log twice. `produced` has only one offset for each value.
+ * unavailable broker delays only its own partitions. A send is retried until a broker confirms it, so a value may be in
+ * the log twice. In that case, the `produced` list has only the offset that the broker confirmed.
  */
 export class SteadyLoad implements AsyncDisposable {
   /** All messages that the brokers have confirmed. */
@@ -59,12 +59,15 @@ export class SteadyLoad implements AsyncDisposable {
     }
   }
 
-  /** The number of confirmed messages in these partitions. */
+  /** Counts the messages that the brokers have confirmed for the given partitions. */
   countOf(partitions: readonly number[]): number {
     return this.produced.filter(({ partition }) => partitions.includes(partition)).length;
   }
 
-  /** Ends the load and resolves with everything that was produced. All leaders must be available. */
+  /**
+   * Stops producing, and resolves with all confirmed messages. It waits for the sends in flight, so every partition's
+   * leader must be available.
+   */
   async stop(): Promise<readonly ProducedAt[]> {
     for (const stop of this.#stops) stop.abort();
     try {

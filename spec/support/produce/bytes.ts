@@ -43,7 +43,7 @@ export class ByteWriter {
     return this.int8(0);
   }
 
-  /** Writes the length, which is -1 for null, and then the bytes. */
+  /** Writes `value` with a four-byte length prefix. Null is written as the length -1. */
   bytes(value: Buffer | null): this {
     return value === null ? this.int32(-1) : this.int32(value.length).raw(value);
   }

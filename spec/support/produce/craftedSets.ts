@@ -44,8 +44,8 @@ function entry({ offset, value, magic = 0, attributes = 0, wrongChecksum = false
 }
 
 /**
- * Encodes bytes as snappy in the framing of snappy-java (xerial), as one block with a single literal. This is valid,
- * although it saves no space.
+ * Encodes `bytes` in the snappy-java (xerial) stream format without compressing them. The stream has one block, which
+ * stores all the bytes as one literal.
  */
 function snappy(bytes: Buffer): Buffer {
   const size: number[] = [];

@@ -13,7 +13,10 @@ export interface ProducedMessage {
 }
 
 export interface MessageSetOptions {
-  /** The format of the messages. Formats 1 (since Kafka 0.10) and 2 (0.11) have timestamps. Kafka 4 accepts only 2. */
+  /**
+   * The message format version. Formats 1 (since Kafka 0.10) and 2 (since 0.11) have timestamps. Kafka 4 accepts only
+   * format 2.
+   */
   readonly magic?: 0 | 1 | 2;
   /** Whether to compress the messages together with gzip. */
   readonly gzip?: boolean;
@@ -22,9 +25,11 @@ export interface MessageSetOptions {
 const GZIP = 1;
 
 /**
- * Encodes a message set for a Produce request. With gzip in format 0 or 1, the offsets follow older Kafka producers:
- * the inner messages are numbered from 0, and the wrapper has the offset of the last one. When the broker assigns the
- * real offsets, it rewrites the inner offsets in format 0, but leaves them relative in format 1.
+ * Encodes a message set for a Produce request.
+ *
+ * In formats 0 and 1, gzip puts the messages inside one wrapper message. As in older Kafka producers, the inner
+ * messages are numbered from 0, and the wrapper has the offset of the last one. The broker later replaces the inner
+ * offsets with absolute ones in format 0, but leaves them relative in format 1.
  */
 export function encodeMessageSet(
   messages: readonly ProducedMessage[],

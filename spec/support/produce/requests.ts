@@ -35,7 +35,10 @@ export interface ProduceResult {
   readonly baseOffset: number;
 }
 
-/** Builds a Metadata request. An empty list requests all topics. Only named topics are created automatically. */
+/**
+ * Builds a Metadata request for `topics`, or for all topics if the list is empty. A broker auto-creates a topic only if
+ * the request names it.
+ */
 export function metadataRequest(topics: readonly string[]): Request<Metadata> {
   const body = new ByteWriter();
   body.array(topics, (topic) => body.string(topic));
@@ -64,7 +67,10 @@ function readMetadata(response: ByteReader): Metadata {
   return { brokers, topics };
 }
 
-/** Builds a Produce request that waits for all in-sync replicas. Versions 0, 2 and 3 carry formats 0, 1 and 2. */
+/**
+ * Builds a Produce request that waits for all in-sync replicas. Use request version 0 for message format 0, version 2
+ * for format 1, and version 3 for format 2.
+ */
 export function produceRequest(
   version: 0 | 2 | 3,
   topic: string,

@@ -8,8 +8,8 @@ export class BrokerTaps implements AsyncDisposable {
   readonly #clients: string;
 
   /**
-   * The taps affect only clients whose client id starts with `clients`. The default, "member", leaves the traffic of
-   * producers and other brokers alone.
+   * `kafka` is the brokers' Kafka release. `clients` is a client id prefix: the proxies record and change only the
+   * traffic of matching clients. The default prefix, "member", excludes producers and other brokers.
    */
   constructor(kafka: string, clients = 'member') {
     this.#kafka = kafka;
@@ -17,7 +17,7 @@ export class BrokerTaps implements AsyncDisposable {
   }
 
   /**
-   * Starts a tap for the broker if it has none, and returns the settings that make the broker advertise the tap's
+   * Starts a proxy for `broker` if it has none, and returns the settings that make the broker advertise the proxy's
    * address. Pass this function as a cluster's `brokerProperties` option.
    */
   readonly advertise = async (broker: BrokerAddress): Promise<Record<string, string>> => {
@@ -38,7 +38,7 @@ export class BrokerTaps implements AsyncDisposable {
     return tap;
   }
 
-  /** The Metadata requests to all brokers, grouped by broker. */
+  /** The Metadata requests that the proxies have recorded, in one list that is ordered by broker. */
   get metadataRequests(): MetadataRequest[] {
     return this.all.flatMap(({ metadataRequests }) => metadataRequests);
   }

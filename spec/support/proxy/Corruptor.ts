@@ -12,7 +12,7 @@ export interface CorruptorOptions {
   readonly target: ServerAddress;
   readonly seed: number;
   readonly corruptions: readonly Corruption[];
-  /** Returns the probability, from 0 to 1, that this response is corrupted. */
+  /** Returns the probability, from 0 to 1, with which the proxy corrupts `response`. */
   readonly share: (response: Response) => number;
   /** Whether `frame` is the response to `request`. Both include their length prefix. */
   readonly isResponse: (request: Buffer, frame: Buffer) => boolean;
@@ -24,8 +24,8 @@ export interface CorruptorOptions {
 }
 
 /**
- * Matches a ZooKeeper response to its request by comparing their xids (request ids). This also works for a connect
- * request and its response, which have no xid: in its place, both carry the same protocol version.
+ * Matches a ZooKeeper response to its request by comparing their xids (request ids). A connect request and its response
+ * have no xid, but still match, because both have the same protocol version at that byte position.
  */
 export function byXid(request: Buffer, frame: Buffer): boolean {
   return request.readInt32BE(XID_AT) === frame.readInt32BE(XID_AT);
@@ -50,7 +50,7 @@ interface Carried {
 /** A proxy in front of a ZooKeeper or Kafka server that corrupts the responses on their way to the client. */
 export class Corruptor implements AsyncDisposable {
   readonly proxy: FaultProxy;
-  /** Whether responses are corrupted. Until a spec sets this, they all pass unchanged. */
+  /** Set this to true to start corrupting responses. While it is false, they pass unchanged. */
   isCorrupting = false;
   /** The number of responses that the proxy has handled so far, whether or not it corrupted them. */
   passedCount = 0;

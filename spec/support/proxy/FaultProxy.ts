@@ -6,11 +6,12 @@ import { HOST, type ServerAddress } from '../cluster/clusterFiles';
 import { Link, type Direction, type Faults } from './Link';
 
 /**
- * A function that the proxy calls for each new connection. It must forward data and close events in both directions.
+ * A connection handler, which `FaultProxy` calls for each new connection. It must forward data and close events between
+ * the client and the server.
  */
 export type Carrier = (link: Link) => void;
 
-/** A carrier that forwards all bytes unchanged. */
+/** A connection handler that forwards all bytes unchanged. */
 export const passBytes: Carrier = (link) => {
   link.client.on('data', (chunk: Buffer) => link.pass('requests', () => link.server.write(chunk)));
   link.server.on('data', (chunk: Buffer) => link.pass('responses', () => link.client.write(chunk)));
@@ -18,8 +19,8 @@ export const passBytes: Carrier = (link) => {
 };
 
 /**
- * A TCP proxy that injects network faults between clients and a server on this machine. The proxy knows no protocol,
- * but its `Carrier` can read, hold back or change frames.
+ * A TCP proxy that injects network faults between clients and a server on this machine. The proxy itself does not parse
+ * the traffic. To read, hold back or change requests and responses, give it a connection handler (`Carrier`).
  */
 export class FaultProxy implements Faults, AsyncDisposable {
   readonly host = HOST;
@@ -82,7 +83,7 @@ export class FaultProxy implements Faults, AsyncDisposable {
     this.#silence([]);
   }
 
-  /** Resets the connections; clients may connect again. */
+  /** Resets all open connections, except those that are exempt from faults (`isSpared`). Clients may reconnect. */
   cut(): void {
     for (const link of this.#links) if (!link.isSpared) link.reset();
   }

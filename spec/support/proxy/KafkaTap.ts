@@ -16,7 +16,7 @@ import {
 } from './kafkaFrames';
 import type { Link } from './Link';
 
-/** A response that is held back. */
+/** A handle on a broker's response that `KafkaTap.hold` keeps from reaching the client. */
 export interface HeldResponse {
   /** Resolves when the broker has sent the response. */
   readonly arrived: Promise<void>;
@@ -24,7 +24,7 @@ export interface HeldResponse {
   release(errorCode?: number): void;
 }
 
-/** A request that the tap holds back, so that the broker has not received it yet. */
+/** A handle on a client's request that `KafkaTap.delay` keeps from reaching the broker. */
 export interface DelayedRequest {
   /** Resolves when the client has sent the request. */
   readonly sent: Promise<void>;
@@ -35,7 +35,7 @@ export interface DelayedRequest {
   deliver(): Promise<void>;
 }
 
-/** A rule that changes responses. */
+/** A handle on a rule, added with `KafkaTap.rewrite`, that changes the broker's responses. */
 export interface Rewrite {
   /** The number of responses that the rule has changed. */
   readonly count: number;
@@ -43,15 +43,15 @@ export interface Rewrite {
 }
 
 /**
- * The bytes that a client receives in place of a Fetch response. With `{ last }`, the tap sends those bytes and then
- * closes the connection, or resets it if `isReset` is true.
+ * What a client receives in place of a Fetch response. After a plain Buffer, the connection stays open. With the object
+ * form, the proxy sends the bytes in `last` and then closes the connection, or resets it if `isReset` is true.
  */
 export type Tampered = Buffer | { readonly last: Buffer; readonly isReset?: boolean };
 
 export interface MetadataRequest {
   readonly clientId: string;
   readonly topics: readonly string[];
-  /** `performance.now()` when the request reached the tap. */
+  /** `performance.now()` when the request reached the proxy. */
   readonly atMs: number;
 }
 
@@ -120,7 +120,10 @@ export class KafkaTap implements AsyncDisposable {
     });
   }
 
-  /** Lists the partitions that this client has fetched, as one sorted string per connection, such as "t/0 t/1". */
+  /**
+   * Lists the partitions that the client `clientId` has fetched, as one sorted string per connection, such as "t/0
+   * t/1". Closed connections are included only if `which` is 'all'.
+   */
   fetchersOf(clientId: string, which: 'open' | 'all' = 'open'): string[] {
     const fetched = new Map<Link, Set<string>>();
     for (const { request, link } of this.#seen) {
@@ -135,8 +138,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * Returns one list per connection of this client, with the API names of the requests sent on it. Each list omits the
-   * first two requests, because a client begins a connection by checking the broker's API versions and address.
+   * Returns the API names of the requests that the client `clientId` has sent, as one list per connection. Each list
+   * omits the first two requests, with which a client checks the broker's API versions and address.
    */
   workOf(clientId: string): KafkaRequest['api'][][] {
     const own = this.#seen.filter(({ request }) => request.header.clientId === clientId);
@@ -144,7 +147,7 @@ export class KafkaTap implements AsyncDisposable {
     return Array.from(connections, (seen) => seen.slice(2).map(({ request }) => request.api));
   }
 
-  /** The number of open connections of this client. */
+  /** Counts the open connections of the client `clientId`. */
   openOf(clientId: string): number {
     const own = this.#seen.filter(({ request }) => request.header.clientId === clientId);
     return new Set(own.map(({ link }) => link).filter(({ client }) => !client.destroyed)).size;
@@ -181,8 +184,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * Holds back the client's next `api` request until `deliver` is called. The request can still be delivered after the
-   * client has closed its connection.
+   * Holds back the next `api` request from the client `clientId`, until `deliver` is called on the returned handle.
+   * Delivery works even after the client has closed its connection.
    */
   delay(api: ApiName, clientId: string): DelayedRequest {
     const frame = new Promise<Buffer>((keep) => this.#delays.push({ api, clientId, keep }));
@@ -198,7 +201,7 @@ export class KafkaTap implements AsyncDisposable {
     };
   }
 
-  /** Drops all `api` requests from this client, until the returned function is called. */
+  /** Drops all `api` requests from the client `clientId`, until the returned function is called. */
   drop(api: ApiName, clientId: string): () => void {
     const rule = { api, clientId };
     this.#drops.add(rule);
@@ -263,7 +266,7 @@ function matches({ api, clientId }: Rule, request: KafkaRequest): boolean {
   return api === request.api && (clientId === undefined || clientId === request.header.clientId);
 }
 
-/** Removes and returns the first rule that matches this request. */
+/** Removes and returns the first of `rules` that matches `request`. */
 function take<R extends Rule>(rules: R[], request: KafkaRequest): R | undefined {
   const index = rules.findIndex((rule) => matches(rule, request));
   return index < 0 ? undefined : rules.splice(index, 1)[0];

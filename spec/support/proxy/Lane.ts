@@ -1,4 +1,7 @@
-/** One direction of a connection. Frames may be delayed or held back, but keep their order. */
+/**
+ * A queue for the traffic in one direction of a proxied connection. It can delay or hold back data, but never reorders
+ * it.
+ */
 export class Lane {
   readonly #isSilent: () => boolean;
   readonly #waiting: { readonly dueMs: number; readonly arrive: () => void }[] = [];
@@ -13,7 +16,7 @@ export class Lane {
     if (this.#waiting.length === 1) this.flush();
   }
 
-  /** Delivers the waiting frames in `ms` milliseconds, as if TCP had retransmitted them. */
+  /** Delivers the queued data in `ms` milliseconds, as if TCP had retransmitted it. */
   resumeIn(ms: number): void {
     if (this.#waiting.length === 0) return;
     this.#timer ??= setTimeout(() => {
@@ -28,7 +31,7 @@ export class Lane {
     this.#timer = undefined;
   }
 
-  /** Delivers the frames that are due, unless the lane is silenced. */
+  /** Delivers the queued data whose delay has passed. Delivers nothing while the `isSilent` callback returns true. */
   flush(): void {
     for (let next = this.#waiting[0]; next !== undefined && !this.#isSilent(); next = this.#waiting[0]) {
       const waitMs = next.dueMs - performance.now();

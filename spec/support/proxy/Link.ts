@@ -40,7 +40,7 @@ export class Link {
     return this.client.destroyed && this.server.destroyed;
   }
 
-  /** Calls the listener with each frame, without the length prefix that both Kafka and ZooKeeper use. */
+  /** Calls `listener` with each complete Kafka or ZooKeeper frame sent in `direction`, without its length prefix. */
   onFrames(direction: Direction, listener: (frame: Buffer) => void): void {
     const splitter = new FrameSplitter();
     const from = direction === 'requests' ? this.client : this.server;
@@ -48,8 +48,8 @@ export class Link {
   }
 
   /**
-   * Calls `arrive` once the proxy's added latency has passed. If `direction` is black-holed, the call waits until the
-   * black hole ends. Callbacks for the same direction run in order.
+   * Schedules `arrive`, a callback that forwards data in `direction`, to run after the proxy's added latency. While
+   * traffic in that direction is blocked, the callback waits. Callbacks for the same direction run in order.
    */
   pass(direction: Direction, arrive: () => void): void {
     this.lanes[direction].send(this.isSpared ? 0 : this.#faults.delayMs, arrive);

@@ -22,18 +22,18 @@ export class MemberRoutes implements AsyncDisposable {
     return { 'advertised.listeners': `PLAINTEXT://${proxy.address}` };
   };
 
-  /** Holds back all traffic of this client in both directions, without closing its connections. */
+  /** Holds back all traffic to and from the client `clientId`, without closing its connections. */
   blackHole(clientId: string): void {
     this.#silent.add(clientId);
   }
 
-  /** Ends the client's black hole, and delivers everything that was sent in the meantime. */
+  /** Undoes `blackHole` for the client `clientId`, and delivers the traffic that was held back. */
   heal(clientId: string): void {
     this.#silent.delete(clientId);
     for (const { lanes } of this.#linksOf(clientId)) for (const lane of Object.values(lanes)) lane.flush();
   }
 
-  /** Resets the connections of this client. */
+  /** Resets all connections of the client `clientId`. */
   cut(clientId: string): void {
     for (const link of this.#linksOf(clientId)) link.reset();
   }

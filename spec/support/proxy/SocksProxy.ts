@@ -16,7 +16,10 @@ const reply = (status: number): Buffer => Buffer.from([VERSION, status, 0, 1, 0,
  * which is safe because all its connections use the loopback interface.
  */
 export class SocksProxy implements Disposable {
-  /** The loopback port to which the proxy connects for each `host:port`. Other targets are unreachable. */
+  /**
+   * Maps each `host:port` that a client may request to the loopback port that the proxy connects to instead. The proxy
+   * reports any other address as unreachable.
+   */
   readonly routes = new Map<string, number>();
   /** Each `host:port` that clients have asked the proxy to connect to. */
   readonly asked = new Set<string>();

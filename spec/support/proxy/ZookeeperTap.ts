@@ -29,12 +29,15 @@ export interface ZookeeperRecord {
   /** Whether a read asked for a watch. */
   readonly watch: boolean;
   readonly ephemeral: boolean;
-  /** When the proxy received this request or watch event, as a sequence number from `nextInOrder`. */
+  /**
+   * When the proxy received this request or watch event. The value is not a time, but a sequence number from the
+   * counter (`nextInOrder`) that specs use to order events.
+   */
   readonly sentAt: number;
   readonly sentMs: number;
   /**
-   * When the proxy forwarded the response to the client, as a sequence number from `nextInOrder`. It is Infinity until
-   * then.
+   * When the proxy forwarded the response to the client, as a sequence number from the event counter `nextInOrder`. The
+   * value is Infinity until the response has been forwarded.
    */
   respondedAt: number;
   respondedMs: number;
@@ -42,7 +45,10 @@ export interface ZookeeperRecord {
   error: number | null;
 }
 
-/** A handle on responses that the tap holds back. Later responses on the same connection wait behind them. */
+/**
+ * A handle on the responses that `ZookeeperTap.hold` keeps from reaching the client. Later responses on the same
+ * connection wait behind them.
+ */
 export interface Hold {
   /** Resolves with the first response that is held back. */
   readonly held: Promise<ZookeeperRecord>;
@@ -87,7 +93,7 @@ export class ZookeeperTap implements AsyncDisposable {
     return `${this.proxy.address}${this.#chroot}`;
   }
 
-  /** The records of one operation on one path. */
+  /** Returns the recorded requests or watch events that have the operation `op` and the node path `path`. */
   of(op: ZookeeperOp, path: string): ZookeeperRecord[] {
     return this.records.filter((record) => record.op === op && record.path === path);
   }
@@ -197,8 +203,8 @@ export class ZookeeperTap implements AsyncDisposable {
 }
 
 /**
- * Removes and returns the oldest pending request with this xid. That is not always the first request in `pending`,
- * because ZooKeeper may answer pings and other requests with a reserved xid out of order.
+ * Removes and returns the oldest request in `pending` whose request id is `xid`. A search is needed because ZooKeeper
+ * may answer out of order if a request has a reserved xid, as a ping does.
  */
 function takeBy(
   pending: { readonly xid: number | null; readonly record: ZookeeperRecord }[],

@@ -16,7 +16,7 @@ import { OFFSET_FETCH } from '../../../lib/kafka/protocol/offsetFetch';
 import { OFFSET_FOR_LEADER_EPOCH } from '../../../lib/kafka/protocol/offsetForLeaderEpoch';
 import { SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../lib/kafka/protocol/saslRequests';
 
-/** All kinds of requests that the client sends, by name. */
+/** The definitions of all Kafka APIs that this library calls, by API name. */
 export const CLIENT_APIS = {
   ApiVersions: API_VERSIONS,
   ConsumerGroupDescribe: CONSUMER_GROUP_DESCRIBE,

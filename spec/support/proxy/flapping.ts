@@ -1,7 +1,10 @@
 import { resetSocket } from '../../../lib/testing/network/resetSocket';
 import type { Carrier } from './FaultProxy';
 
-/** When a connection ends: after this many bytes of the server's responses, or this long after it was accepted. */
+/**
+ * When to cut a proxied connection: after the server has sent `afterBytes` bytes on it, or `afterMs` milliseconds after
+ * it was accepted.
+ */
 export type Flap = { readonly afterBytes: number } | { readonly afterMs: number };
 
 /**

@@ -1,4 +1,4 @@
-/** Collects bytes and returns complete frames without their lengths. */
+/** Splits a byte stream into frames, each of which starts with a four-byte length. The prefix is removed. */
 export class FrameSplitter {
   #rest: Buffer = Buffer.alloc(0);
 

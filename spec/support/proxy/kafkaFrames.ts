@@ -16,7 +16,7 @@ import { CLIENT_APIS, type ClientApiName } from './clientApis';
 export type ApiName = keyof typeof HANDLERS;
 export type Fields<A extends ApiName> = RequestOf<(typeof HANDLERS)[A]['api']>;
 export type ResponseFields<A extends ClientApiName> = ResponseOf<(typeof CLIENT_APIS)[A]>;
-/** The fields of a response to write. Fields that are left out get their defaults. */
+/** The fields from which `writeResponse` encodes a response. Omitted fields get their defaults. */
 export type ChangedResponse<A extends ClientApiName> = Parameters<
   (typeof CLIENT_APIS)[A]['response']['write']
 >[1];
@@ -25,7 +25,7 @@ const FIRST_WITH_TOPIC_IDS = 10;
 /** The topic names by topic id, from Metadata responses. Ids are unique, so all clusters can share this map. */
 const TOPIC_NAMES = new Map<string, string>();
 
-/** Returns the name of the topic with this id, or undefined if `learnFrom` has not seen the id. */
+/** Returns the topic name for a topic id, or undefined if no proxied Metadata response has contained the id. */
 export function topicNameOf(id: string): string | undefined {
   return TOPIC_NAMES.get(id);
 }
@@ -80,7 +80,10 @@ export class KafkaRequest {
     return withTopicNames(layout.response.read(reader)) as ResponseFields<A>;
   }
 
-  /** Records the topic ids in a Metadata response, so that topic names can be added to messages that have only ids. */
+  /**
+   * If this is a Metadata request, remembers the topic ids and names in its response, `frame`. They are used to fill in
+   * the names in later requests and responses that have only topic ids.
+   */
   learnFrom(frame: Buffer): void {
     if (this.api !== 'Metadata' || this.header.version < FIRST_WITH_TOPIC_IDS) return;
     for (const { name, topicId } of this.readResponse('Metadata', frame).topics) {
@@ -94,7 +97,7 @@ export class KafkaRequest {
     return writeResponse(layout, this.header, fields as never);
   }
 
-  /** Encodes a response that fails this request with the error code. */
+  /** Encodes an error response to this request, with the Kafka error `errorCode`. */
   refusal(errorCode: number): Buffer {
     const { header } = this;
     const handler = this.#handler;

@@ -22,7 +22,7 @@ export interface DecodedRequest {
   readonly op: ZookeeperOp;
   /** The node's path including the chroot, or null if the request has no path. For a transaction, its first path. */
   readonly path: string | null;
-  /** The data that create, recreate and setData write. */
+  /** The node data that the request writes; null if it writes none. */
   readonly data: string | null;
   /** Whether a read sets a watch. */
   readonly watch: boolean;

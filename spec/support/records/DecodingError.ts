@@ -1,15 +1,15 @@
 interface Lost {
   /**
-   * The first offset that cannot be read. If it is null or absent, the reference decoder uses the offset of the next
-   * message that it was expecting.
+   * The first offset that a decoding error makes unreadable. If it is null or absent, `ReferenceDecoder` assumes the
+   * offset of the next message that it expected.
    */
   readonly firstOffset?: bigint | null;
-  /** The last offset that cannot be read. If it is absent, only the first offset is lost. */
+  /** The last offset that a decoding error makes unreadable. If it is absent, only one offset is unreadable. */
   readonly lastOffset?: bigint;
   readonly isChecksum?: boolean;
 }
 
-/** Thrown by the reference decoder at the first data that it cannot decode. */
+/** Thrown inside `ReferenceDecoder`, the specs' independent message decoder, for data that it cannot decode. */
 export class DecodingError extends Error {
   override readonly name = 'DecodingError';
   readonly code: string;

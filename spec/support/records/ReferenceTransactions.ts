@@ -16,7 +16,7 @@ export class ReferenceTransactions {
     this.isEmpty = aborted.length === 0;
   }
 
-  /** Whether a transactional batch with this last offset belongs to an aborted transaction. */
+  /** Whether the transactional batch from `producerId` that ends at `lastOffset` is part of an aborted transaction. */
   isAborted(producerId: bigint, lastOffset: bigint): boolean {
     this.#reach(lastOffset);
     return this.#producers.has(producerId);

@@ -121,7 +121,7 @@ export class SampleLog {
     }
   }
 
-  /** Repeats the last entry, as brokers sometimes do when they convert formats. */
+  /** Appends the last message or batch a second time, as brokers sometimes do when they convert message formats. */
   again(): void {
     const last = this.#entries.at(-1);
     if (last !== undefined) this.#entries.push(last);

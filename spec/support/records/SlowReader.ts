@@ -25,13 +25,13 @@ export class SlowReader {
     return this.bytes.subarray(from, this.at);
   }
 
-  /** Reads a signed big-endian integer of this many bytes. */
+  /** Reads a signed big-endian integer of `byteCount` bytes. */
   int(byteCount: 1 | 2 | 4 | 8): bigint {
     const bytes = this.take(byteCount);
     return byteCount === 8 ? bytes.readBigInt64BE() : BigInt(bytes.readIntBE(0, byteCount));
   }
 
-  /** Reads a zigzag varint of at most this many bits. Each byte carries seven bits, the lowest first. */
+  /** Reads a zigzag varint whose value must fit in `bits` bits. Each byte carries seven bits, the lowest first. */
   varint(bits: 32 | 64): bigint {
     let raw = 0n;
     for (let count = 0; ; count += 1) {

@@ -1,4 +1,4 @@
-/** Thrown if a compressed set exceeds the size limit. */
+/** Thrown by a decompressor if its output would exceed the `maxBytes` that the caller passed. */
 export class TooLarge extends Error {
   override readonly name = 'TooLarge';
 }

@@ -35,7 +35,10 @@ const STYLES: Readonly<Record<number, readonly ((bytes: Buffer) => Buffer)[]>> =
   [ZSTD]: [(bytes) => zstdFrame(bytes), (bytes) => zstdFrame(bytes, { blockBytes: 80, withSize: true })],
 };
 
-/** Compresses bytes in one of the codec's `STYLES`. The index `style` wraps around, so it can be arbitrarily large. */
+/**
+ * Compresses `bytes` with `codec`. `style` selects one of the codec's encoder variants (framing, block size and so on).
+ * It is taken modulo the number of variants, so it can be arbitrarily large.
+ */
 export function compress(codec: number, bytes: Buffer, style = 0): Buffer {
   const styles = STYLES[codec];
   const write = styles?.[style % styles.length];

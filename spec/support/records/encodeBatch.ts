@@ -20,7 +20,7 @@ export interface SpecBatch {
   readonly baseOffset: number | bigint;
   readonly records: readonly SpecRecord[];
   readonly codec?: number;
-  /** Which variant of the codec's encoding to use. See `STYLES` in compress.ts. */
+  /** Selects a variant of the codec's encoder. The variants differ in options such as framing and block size. */
   readonly style?: number;
   /**
    * The batch's last offset, relative to `baseOffset`. Default: the `offsetDelta` of the last record. A larger value
@@ -109,7 +109,7 @@ export function encodeBatch(batch: SpecBatch): Buffer {
   return finishBatch(Buffer.concat([header, payload]));
 }
 
-/** The marker that the coordinator writes at the end of a transaction. */
+/** Encodes the commit or abort marker that a transaction coordinator writes at the end of a transaction. */
 export function controlBatch(baseOffset: number, producerId: number, type: 'abort' | 'commit'): Buffer {
   const key = Buffer.from([0, 0, 0, type === 'abort' ? 0 : 1]);
   return encodeBatch({

@@ -92,7 +92,7 @@ export function encodeResponse(response: FetchResponse): EncodedResponse {
   return { body: Buffer.concat(parts), fields };
 }
 
-/** Returns a copy of the response in which `change` has replaced the records of each partition. */
+/** Returns a copy of `response`, with each partition's records replaced by what `change` returns for them. */
 export function withRecords(
   response: FetchResponse,
   change: (records: Buffer, partition: PartitionResponse) => Buffer,

@@ -8,8 +8,8 @@ const MAX_BLOCK_BYTES = [0, 0, 0, 0, 65_536, 262_144, 1_048_576, 4_194_304];
 const uint32LE = (reader: SlowReader): number => reader.take(4).readUInt32LE();
 
 /**
- * Reads the length of a literal or a copy. `first` is the four-bit length from the lz4 token. The value 15 means that
- * extra length bytes follow, which are all added to it. The first byte below 255 is the last of these bytes.
+ * Reads the length of an lz4 literal run or match. `first` is the four-bit length from the sequence's token. If it is
+ * 15, the following bytes are added to it, up to and including the first byte that is below 255.
  */
 function length(reader: SlowReader, first: number): number {
   let sum = first;
@@ -17,7 +17,7 @@ function length(reader: SlowReader, first: number): number {
   return sum;
 }
 
-/** Decompresses a block and appends it to `out`. Copies must not reach further back in `out` than `windowAt`. */
+/** Decompresses an lz4 block and appends it to `out`. Back-references must not point before `out[windowAt]`. */
 function block(bytes: Buffer, out: number[], windowAt: number, limitBytes: number, maxBytes: number): void {
   const reader = new SlowReader(bytes);
   const before = out.length;
@@ -39,8 +39,8 @@ function block(bytes: Buffer, out: number[], windowAt: number, limitBytes: numbe
 }
 
 /**
- * Decompresses one lz4 frame. For message format 0, a header checksum that also covers the frame's magic number is
- * accepted, because old Kafka releases compute it that way.
+ * Decompresses one lz4 frame. `magic` is the Kafka message format. In format 0, the frame's header checksum may also
+ * cover the lz4 magic number, because old Kafka releases compute it that way.
  */
 export function readLz4(bytes: Buffer, maxBytes: number, magic: number): Buffer {
   const reader = new SlowReader(bytes);

@@ -23,9 +23,9 @@ export interface PlacedRecord {
 }
 
 interface BatchContext {
-  /** The offset of the entry after the batch; null if there is none. */
+  /** The offset of the next message or batch in the fetched bytes; null if it is missing or invalid. */
   readonly nextEntryOffset: bigint | null;
-  /** The lowest requested offset. */
+  /** The offset from which the caller wants records. Records below it are skipped. */
   readonly from: bigint;
   readonly transactions: ReferenceTransactions;
   readonly inflate: (codec: number, payload: Buffer) => Buffer;
@@ -90,8 +90,9 @@ export function* readBatch(entry: Buffer, context: BatchContext): Generator<Plac
 }
 
 /**
- * Whether a batch is damaged but can be skipped, because all its records are below the requested offset. The batch's
- * own offsets may be corrupt, so the function uses the offset of the next entry to tell where the batch ends.
+ * Whether the batch in `entry` is damaged but can be skipped, because all its records are below the requested offset
+ * (`from`). The batch's own offsets may be corrupt, so its end is inferred from the offset of the next message or
+ * batch.
  */
 export function isOldDamage(entry: Buffer, { nextEntryOffset, from }: BatchContext): boolean {
   const isWhole = lastOffsetOf(entry) !== null && hasValidChecksum(entry);
@@ -114,12 +115,13 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
 }
 
 /**
- * Estimates the last offset of a batch whose checksum is wrong. The last offset in its header (`stated`) may be
- * corrupt, so the function takes the lowest of three values: `stated`, the offset just before the next entry, and the
- * last offset implied by the record count.
+ * Estimates the last offset of a batch whose checksum is wrong, so that its header may be corrupt. The estimate is the
+ * lowest of these values:
  *
- * The third value is ignored if it is below the requested offset (`from`). It can be too low because a compacted batch
- * has fewer records than offsets.
+ * - `stated`, the last offset according to the header.
+ * - The offset just before the next message or batch.
+ * - The last offset implied by the record count. This is too low for a compacted batch, which has fewer records than
+ *   offsets, so it is ignored if it is below the requested offset (`from`).
  */
 function trustedLastOffset(entry: Buffer, stated: bigint, { nextEntryOffset, from }: BatchContext): bigint {
   const firstOffset = entry.readBigInt64BE(0);

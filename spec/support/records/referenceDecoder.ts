@@ -24,8 +24,8 @@ export interface ReferenceMessage {
   readonly value: Buffer | null;
   readonly timestamp: bigint | null;
   /**
-   * False if the timestamp was computed from numbers beyond 2^53, which the code under test does not represent
-   * exactly.
+   * False if the timestamp, or a number from which it was computed, is beyond 2^53. The library's own decoder cannot
+   * represent such numbers exactly, so its timestamp may differ.
    */
   readonly isTimeExact: boolean;
   readonly timestampType: 'create' | 'append' | null;
@@ -47,13 +47,13 @@ export interface ReferenceResult {
   readonly messages: readonly ReferenceMessage[];
   /** The failure that ended the decoding. Null if all complete entries were decoded. */
   readonly failure: ReferenceFailure | null;
-  /** The number of compressed sets that were decompressed, including failed attempts. */
+  /** How many times the decoder tried to decompress a message set or batch, whether or not it succeeded. */
   readonly setsOpened: number;
 }
 
 export interface ReferenceOptions {
   readonly fromOffset: bigint;
-  /** The maximum decompressed size of a set. */
+  /** The maximum size of a compressed message set or batch after decompression. */
   readonly maxInflatedBytes: number;
   /** The aborted transactions, whose records are skipped. */
   readonly aborted: readonly AbortedTransaction[];
@@ -68,8 +68,9 @@ interface Compressed {
 }
 
 /**
- * Decodes fetched bytes in any mixture of formats 0, 1 and 2. It is slow and simple, uses BigInts, and shares no code
- * with the code under test. Where the protocol is ambiguous, it is strict.
+ * Decodes a partition's data from a Fetch response, in any mixture of message formats 0, 1 and 2. Specs compare the
+ * library's decoder with this one, so the two share no code. This decoder is slow and simple, uses BigInts, and is
+ * strict where the protocol is ambiguous.
  */
 export class ReferenceDecoder {
   readonly #options: ReferenceOptions;
@@ -179,7 +180,10 @@ export class ReferenceDecoder {
   }
 }
 
-/** Returns the offset of the entry at byte position `at`. Null if that offset is cut off or invalid. */
+/**
+ * Returns the Kafka offset of the message or batch that starts at `bytes[at]`. Returns null if its offset field is
+ * truncated or invalid.
+ */
 function offsetAt(bytes: Buffer, at: number): bigint | null {
   const offset = bytes.length - at >= 8 ? bytes.readBigInt64BE(at) : 0n;
   return offset > 0n && offset <= MAX_OFFSET ? offset : null;

@@ -62,9 +62,9 @@ function timeOf(own: bigint | null, isAppend: boolean, wrapper: TimeOfWrapper | 
 }
 
 /**
- * Returns the entries of a decompressed set, with absolute offsets. In format 1, the inner offsets are relative, so
- * they are shifted until the last entry has the wrapper's offset. In format 0, or if the wrapper's offset is 0, the
- * inner offsets are already absolute.
+ * Splits the decompressed value of a wrapper message into its inner messages, and returns them with absolute offsets.
+ * In format 1, the stored offsets are relative, so all are shifted by the amount that gives the last message the
+ * wrapper's offset. In format 0, or if the wrapper's offset is 0, they are already absolute.
  */
 export function readInnerSet(
   bytes: Buffer,
