@@ -13,8 +13,8 @@ export interface Access {
 const MECHANISMS: readonly SaslMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
 /**
- * The ways to connect that the specs cover: TLS without SASL, and each SASL mechanism with and without TLS. The brokers
- * must support SASL.
+ * The ways to connect that the specs cover: TLS without SASL, and each SASL mechanism with and without TLS. Use this
+ * list only with brokers that support SASL.
  */
 export const ALL_ACCESSES: readonly Access[] = [
   { protocol: 'SSL' },

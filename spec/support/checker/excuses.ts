@@ -11,7 +11,10 @@ export interface Recorded extends Receiver {
   readonly events: readonly { readonly at: number; readonly event: string; readonly payload: unknown }[];
 }
 
-/** Allows each of `messages` to be delivered once more, unless it is below its partition's offset in `committed`. */
+/**
+ * Returns an excuse that allows one duplicate of each uncommitted message in `messages`. `committed` maps each
+ * "topic/partition" to its committed offset, and a message at or above that offset is uncommitted.
+ */
 export function uncommitted(messages: readonly Delivered[], committed: ReadonlyMap<string, number>): Excuse {
   const open = messages.filter((message) => message.offset >= (committed.get(partitionOf(message)) ?? 0));
   const names = new Set(open.map(messageOf));
@@ -19,8 +22,8 @@ export function uncommitted(messages: readonly Delivered[], committed: ReadonlyM
 }
 
 /**
- * Each time the member lost its session, it may have had messages that it had received but not yet committed. Allows
- * one more delivery of those messages per lost session.
+ * Returns an excuse for duplicates caused by `member` losing its session. Each loss allows one duplicate of every
+ * message that the member had received in that session but not yet committed.
  */
 export function lostSessions(member: Recorded): Excuse {
   const losses = member.events.filter(({ event }) => event === 'session:lost').map(({ at }) => at);

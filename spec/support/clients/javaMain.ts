@@ -6,7 +6,7 @@ import { runCommand, type CommandOptions, type CommandResult } from './runComman
 
 const FLAGS = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx128m', '-Djava.net.preferIPv4Stack=true'];
 
-/** Runs a command-line tool of Kafka or ZooKeeper, given by its main class, with the jars of a release. */
+/** Runs a Kafka or ZooKeeper command-line tool from the jars of the Kafka version `release`. */
 export async function runJavaMain(
   release: string,
   mainClass: string,

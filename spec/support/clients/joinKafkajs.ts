@@ -14,7 +14,8 @@ export interface KafkajsOptions {
 
 interface Received extends Delivered {
   /**
-   * A sequence number that is shared by all members in this process, and so shows which one received a message first.
+   * A sequence number from a counter that all members in this process share. It shows which member received a message
+   * first.
    */
   readonly at: number;
 }

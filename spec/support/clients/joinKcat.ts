@@ -9,7 +9,7 @@ const LEAVE_LIMIT_MS = 60_000;
 const SETTINGS = [
   'session.timeout.ms=6000', // brokers before 0.10.1 refuse the default of 45 s
   'heartbeat.interval.ms=500',
-  'log_level=0', // librdkafka's threads would write into the middle of kcat's lines
+  'log_level=0', // otherwise, librdkafka's log messages would end up in the middle of kcat's output lines
 ];
 /**
  * Settings that tell librdkafka that the broker is Kafka 0.9. librdkafka cannot detect this, because brokers support
@@ -29,10 +29,7 @@ const EAGER_CHANGE = /^% Group .*: (assigned|revoked): (.*)$/;
 const COOPERATIVE_CHANGE = /^% Group .*: incremental (assignment|revoke) of .*\): (.*)$/;
 
 export interface Kcat extends Member {
-  /**
-   * The partitions that were revoked or lost so far, as "topic/partition". A partition that was revoked twice is listed
-   * twice.
-   */
+  /** The partitions that kcat has lost or had revoked so far, as "topic/partition", with one entry per revocation. */
   readonly revoked: readonly string[];
 }
 

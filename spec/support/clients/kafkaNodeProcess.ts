@@ -31,8 +31,8 @@ interface Consumer extends EventEmitter {
 }
 
 /**
- * This interval is long enough that no periodic auto-commit happens during a spec. After its first fetch, kafka-node
- * then commits only when it rebalances or closes, so the spec knows which offsets are committed.
+ * An auto-commit interval longer than any spec. kafka-node therefore commits only after its first fetch, when it
+ * rebalances and when it closes, so a spec knows which offsets are committed.
  */
 const AUTO_COMMIT_INTERVAL_MS = 600_000;
 

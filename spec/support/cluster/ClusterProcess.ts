@@ -23,7 +23,10 @@ export class ClusterProcess {
     });
   }
 
-  /** Returns the classpath for a release. The first call on a machine resolves the jars and compiles the classes. */
+  /**
+   * Returns the classpath for running a cluster of the release `kafka`. The first call on a machine downloads that
+   * release's jars with Maven and compiles the sources in java/.
+   */
   static async prepare(kafka: string): Promise<string[]> {
     const jars = await kafkaJars(kafka);
     const sources = readdirSync(SOURCES).filter((name) => name.endsWith('.java'));

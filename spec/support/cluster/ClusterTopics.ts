@@ -8,7 +8,7 @@ const LIMIT_MS = 90_000;
 /** The cluster whose topics `ClusterTopics` manages. */
 interface TopicPlace {
   readonly cluster: Pick<TestCluster, 'brokers' | 'zookeeper'>;
-  /** The brokers that run at this moment. */
+  /** Returns the brokers that are currently running. */
   readonly runningBrokers: () => readonly BrokerAddress[];
   /** Returns the cluster's log, for the error message when a wait times out. */
   readonly log?: () => string;

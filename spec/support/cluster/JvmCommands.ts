@@ -41,7 +41,7 @@ export class JvmCommands {
     return this.#jvm.logTail();
   }
 
-  /** Waits for the "> ok" line that the JVM prints by itself once it has started. */
+  /** Waits for the JVM to start, which it announces by printing "> ok" before it has received any command. */
   async started(timeoutMs: number): Promise<void> {
     await this.#ask(null, timeoutMs);
   }

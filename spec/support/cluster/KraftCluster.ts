@@ -15,7 +15,7 @@ import { isTopicUnknown, roundRobin, whatTopicLacks } from './topics';
 const TOPIC_LIMIT_MS = 90_000;
 
 export interface KraftClusterOptions {
-  /** A Kafka release that has a folder in jars/. It must be 3.3 or later. */
+  /** The Kafka release to run, 3.3 or later. It must be the name of a folder in spec/support/cluster/jars. */
   readonly kafka: string;
   /** The number of brokers. Default: 1. */
   readonly brokers?: number;
@@ -194,7 +194,8 @@ function deleteTopicRequest(topic: string, timeoutMs: number): Request<number> {
 }
 
 /**
- * Builds a CreateTopics or CreatePartitions request by appending their common last fields, timeout and validate_only.
+ * Completes a CreateTopics or CreatePartitions request. Appends to `body` the two fields that both requests end with:
+ * timeout and validate_only.
  */
 function topicRequest(
   api: Pick<Request<number>, 'apiKey' | 'apiVersion'>,

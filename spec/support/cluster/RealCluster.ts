@@ -22,13 +22,13 @@ import type {
 } from './TestCluster';
 import { ZookeeperAdmin } from './ZookeeperAdmin';
 
-/** Adds the options that only a cluster of real servers supports. */
+/** The options of a real cluster: those that all test clusters share, plus those that only real servers support. */
 export interface RealClusterOptions extends TestClusterOptions {
-  /** A Kafka release that has a folder in jars/. */
+  /** The Kafka release to run. It must be the name of a folder in spec/support/cluster/jars. */
   readonly kafka: string;
   /** Routes the connections between the ZooKeeper servers, for example through proxies. By default they are direct. */
   readonly quorumRoute?: QuorumRoute;
-  /** Creates data in ZooKeeper, below the chroot, before brokers start for the first time. */
+  /** Called before the brokers first start, so that a spec can create znodes. Paths are relative to the chroot. */
   readonly beforeBrokers?: (zookeeper: ZookeeperAdmin) => Promise<void>;
   /** Additional arguments of the JVM, such as "-Dname=value". */
   readonly jvmFlags?: readonly string[];
@@ -212,8 +212,8 @@ function brokersMakeChroot(kafka: string): boolean {
 }
 
 /**
- * Creates the chroot znode. Brokers from 0.8.2 on create it themselves when they start, so this is only needed for
- * older brokers, or when the chroot is used while no broker has started.
+ * Creates the chroot znode. Brokers from 0.8.2 on create it themselves at startup, so call this function only for older
+ * brokers, or if the chroot must exist before any broker has started.
  */
 async function createChroot(hosts: string, chroot: string): Promise<void> {
   if (chroot === '') return;

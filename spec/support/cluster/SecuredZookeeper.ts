@@ -11,12 +11,12 @@ import { RealCluster, type RealClusterOptions } from './RealCluster';
 const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 
 /**
- * The password of each user. DIGEST-MD5 encodes a password differently if it has a character outside Latin-1, so the
- * list has an ASCII password, a Latin-1 password, and one with such a character.
+ * The passwords of the ZooKeeper test users, by user name. They cover ASCII, Latin-1 and other Unicode text, because
+ * DIGEST-MD5 encodes a password differently if it has a character outside Latin-1.
  */
 export const PASSWORDS = { app: 'app-secret', latin: 'grüße, "quoted"', unicode: 'grüße-€' };
 
-/** The server's JAAS entry for the users in `PASSWORDS`. */
+/** The JAAS entry that makes a ZooKeeper server accept the users in `PASSWORDS`. */
 export const DIGEST_USERS = `${DIGEST_MODULE} required ${Object.entries(PASSWORDS)
   .map(([user, password]) => `user_${user}=${JSON.stringify(password)}`)
   .join(' ')};`;
@@ -30,12 +30,12 @@ export function digestEntry(user: keyof typeof PASSWORDS, password = PASSWORDS[u
 }
 
 export interface SecuredZookeeperOptions extends RealClusterOptions {
-  /** The server's JAAS entry; without it, there is no SASL. */
+  /** The ZooKeeper server's JAAS entry. If it is omitted, the server does not offer SASL. */
   readonly login?: string;
   /**
-   * If set, ZooKeeper also listens on a TLS port, with this certificate: 'server' is valid for localhost, and
-   * 'elsewhere' only for another host name. TLS requires a cluster with exactly one ZooKeeper server, of version 3.5 or
-   * later.
+   * Makes ZooKeeper also listen on a TLS port, and selects the certificate that it presents. The 'server' certificate
+   * is valid for localhost, and 'elsewhere' only for another host name. TLS requires a single ZooKeeper server of
+   * version 3.5 or later.
    */
   readonly certificate?: 'server' | 'elsewhere';
 }
@@ -106,7 +106,7 @@ export class SecuredZookeeper implements AsyncDisposable {
     };
   }
 
-  /** Writes a JAAS file with this client entry, and returns the setting that points to the file. */
+  /** Writes a JAAS file with `entry` in its `Client` section, and returns the setting that points to the file. */
   async login(entry: string): Promise<Partial<ConnectorConfig>> {
     const file = path.join(this.#folder, `client-${++this.#fileCount}.conf`);
     await writeFile(file, `Client { ${entry} };`);

@@ -3,7 +3,7 @@ import type { ZookeeperAdmin } from './ZookeeperAdmin';
 
 export type BrokerProperties = Readonly<Record<string, string>>;
 
-/** The options of both real and embedded clusters. Specs set only what matters to them. */
+/** The options that real and embedded (in-process) clusters share. All but `kafka` are optional. */
 export interface TestClusterOptions {
   /** A release such as "0.8.2.2". */
   readonly kafka: string;
@@ -13,7 +13,7 @@ export interface TestClusterOptions {
   readonly zookeepers?: number;
   /** The ZooKeeper chroot, or "" for none. Default: "/kafka". */
   readonly chroot?: string;
-  /** The properties of all brokers, or a function that is called for each broker before its first start. */
+  /** Properties for all brokers, or a function that returns each broker's properties before its first start. */
   readonly brokerProperties?: BrokerProperties | ((broker: BrokerAddress) => Promise<BrokerProperties>);
   /** Additional settings for zoo.cfg. `tickTime` defaults to 100 ms on embedded servers and to 3 s on real ones. */
   readonly zookeeperProperties?: Readonly<Record<string, string>>;
@@ -47,8 +47,8 @@ export interface ZookeeperSession {
 }
 
 /**
- * What all clusters have in common, with or without ZooKeeper. A method that returns `unknown` may return a promise, so
- * await its result.
+ * The interface of every test cluster, with or without ZooKeeper. The topic methods return `unknown` because they are
+ * asynchronous on some clusters and synchronous on others, so always await them.
  */
 export interface Brokers extends AsyncDisposable {
   readonly kafka: string;
@@ -67,7 +67,7 @@ export interface Brokers extends AsyncDisposable {
  */
 export type BasicCluster = Pick<Brokers, 'kafka' | 'brokers' | 'createTopic' | 'addPartitions' | 'stop'>;
 
-/** A cluster with ZooKeeper, as specs control it. Both real and embedded clusters implement this interface. */
+/** The interface through which specs control a Kafka cluster with ZooKeeper, whether real or embedded. */
 export interface TestCluster extends AsyncDisposable {
   /** The release that the cluster was started with. */
   readonly kafka: string;
@@ -108,8 +108,8 @@ export interface TestCluster extends AsyncDisposable {
   /** Restarts a stopped broker with the same data, port and properties. */
   startBroker(id: number): Promise<void>;
   /**
-   * Restarts a stopped broker with the same data, but on another port, and with these properties instead of the
-   * cluster's.
+   * Restarts the stopped broker `id` on `port`, keeping its data. `properties` replaces the `brokerProperties` that the
+   * cluster was started with.
    */
   startBrokerOn(port: number, id: number, properties?: BrokerProperties): Promise<void>;
 
@@ -117,11 +117,11 @@ export interface TestCluster extends AsyncDisposable {
   stopZookeeper(server?: number): Promise<void>;
   startZookeeper(server?: number): Promise<void>;
 
-  /** All sessions that are connected at this moment. */
+  /** Returns the ZooKeeper sessions that are currently connected. */
   sessions(): Promise<ZookeeperSession[]>;
-  /** Ends the session on the server immediately and removes its ephemeral nodes. The client sees a session expiry. */
+  /** Expires the ZooKeeper session `id` on the server immediately, which removes its ephemeral nodes. */
   expireSession(id: string): Promise<void>;
-  /** Closes the session's connection, but keeps the session. Rejects if there is no connection. */
+  /** Closes the connection of ZooKeeper session `id`, but keeps the session. Rejects if it is not connected. */
   dropConnection(id: string): Promise<void>;
 
   /** Ends all servers and deletes their data. */

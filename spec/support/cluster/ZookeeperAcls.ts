@@ -14,8 +14,8 @@ const LIMIT_MS = 90_000;
 export type AclText = string;
 
 /**
- * Reads and sets the ACLs of nodes. This client logs in, because newer servers hide the digests in an ACL from clients
- * that may not change the ACL.
+ * A ZooKeeper client that reads and sets ACLs. It authenticates, because newer servers show the password digests in an
+ * ACL only to clients that have the admin permission on the node.
  */
 export class ZookeeperAcls implements AsyncDisposable {
   readonly #client: Client;
@@ -24,7 +24,7 @@ export class ZookeeperAcls implements AsyncDisposable {
     this.#client = client;
   }
 
-  /** @param credentials - "user:password" */
+  /** @param credentials - the digest credentials to authenticate with, as "user:password" */
   static async connect(connect: string, credentials: string): Promise<ZookeeperAcls> {
     const client = zookeeper.createClient(connect, { sessionTimeout: 10_000, spinDelay: 100, retries: 3 });
     client.addAuthInfo('digest', Buffer.from(credentials));
@@ -46,12 +46,12 @@ export class ZookeeperAcls implements AsyncDisposable {
     return withDeadline(response, LIMIT_MS, `ACL of ${path}`);
   }
 
-  /** Restricts a node to the user with these credentials ("user:password"), who gets all permissions. */
+  /** Gives the user in `credentials` ("user:password") all permissions on a node, and everyone else none. */
   close(path: string, credentials: string): Promise<void> {
     return this.#giveTo(path, new zookeeper.Id('digest', digestOf(credentials)));
   }
 
-  /** Gives everyone all permissions. */
+  /** Gives everyone all permissions on the node at `path`. */
   open(path: string): Promise<void> {
     return this.#giveTo(path, new zookeeper.Id('world', 'anyone'));
   }

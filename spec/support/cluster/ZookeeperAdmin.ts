@@ -14,7 +14,7 @@ export interface ZookeeperNodeState {
   /** The number of changes to the node's list of children. */
   readonly childrenVersion: number;
   readonly childrenCount: number;
-  /** The transaction that created the node. Later transactions of the ensemble have higher numbers. */
+  /** The id of the ZooKeeper transaction that created the node. Later transactions have higher ids. */
   readonly createdZxid: bigint;
   readonly modifiedZxid: bigint;
 }
@@ -47,7 +47,7 @@ export class ZookeeperAdmin implements AsyncDisposable {
     return new ZookeeperAdmin(client, timeoutMs);
   }
 
-  /** The id of this client's session, in the form of `ephemeralOwner`. */
+  /** The id of this client's session in hexadecimal, such as "0x15c0ffee". */
   get sessionId(): string {
     return hex(this.#client.getSessionId());
   }
@@ -125,7 +125,8 @@ export class ZookeeperAdmin implements AsyncDisposable {
   }
 
   /**
-   * Returns the data of this node and all its descendants as text, by path. A node without data has an empty string.
+   * Reads the node at `path` and all its descendants. Returns a map from each node's path to its data as text, which is
+   * "" if the node has no data.
    */
   async tree(path: string): Promise<Map<string, string>> {
     const found = new Map<string, string>();

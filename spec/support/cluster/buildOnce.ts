@@ -12,9 +12,9 @@ import { isRunning } from './isRunning';
 const BUILD_LIMIT_MS = 600_000;
 
 /**
- * Builds the folder `target` once for all processes. The build runs in a temporary folder that is then renamed, so
- * `target` is never incomplete. Builds with the same parent folder run one after the other, because concurrent builds
- * could damage Maven's local repository.
+ * Creates the folder `target` by calling `build`, unless this or another process has already created it. `build` fills
+ * a temporary folder that is then renamed, so `target` is never incomplete. Targets in the same parent folder are built
+ * one at a time, because concurrent builds could damage Maven's local repository.
  */
 export async function buildOnce(target: string, build: (folder: string) => Promise<void>): Promise<string> {
   if (existsSync(target)) return target;

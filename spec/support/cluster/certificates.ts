@@ -57,14 +57,14 @@ async function make(folder: string): Promise<void> {
   await Promise.all(Object.entries(SIGNED).map(([name, extension]) => makeSigned(folder, name, extension)));
 }
 
-/** Creates NAME.p12 and NAME.pem. */
+/** Creates a certificate authority: its key store `<name>.p12` and its certificate `<name>.pem`. */
 async function makeAuthority(folder: string, name: string): Promise<void> {
   await keytool(folder, name, newKey(name, 'bc:c=ca:true'));
   const pem = path.join(folder, `${name}.pem`);
   await keytool(folder, name, ['-exportcert', '-rfc', '-alias', name, '-file', pem]);
 }
 
-/** Creates NAME.p12 with a key and its certificate chain. */
+/** Creates the key store `<name>.p12` with a new key and a certificate chain signed by the test CA. */
 async function makeSigned(folder: string, name: string, extension: string): Promise<void> {
   const request = path.join(folder, `${name}.csr`);
   const chain = path.join(folder, `${name}.pem`);

@@ -35,8 +35,8 @@ interface Settings {
 }
 
 /**
- * Ctrl-C sends SIGINT to both the JVM and this process, and the JVM may exit first. So when the JVM exits, this process
- * waits this long for a signal, and reports a crash only if none arrives.
+ * How long this process waits for a signal after the cluster's JVM has exited, before it reports a crash. The wait is
+ * needed because Ctrl-C sends SIGINT to both processes, and the JVM may exit first.
  */
 const SIGNAL_MS = 500;
 
@@ -106,7 +106,7 @@ async function run(settings: Settings): Promise<void> {
     : KraftCluster.start(settings);
   const early = await Promise.race([starting.then(() => false), interrupted.then(() => true)]);
   if (early) {
-    // Ctrl-C also reaches the JVM, so the start may fail now. The cluster's folder is removed in any case.
+    // Ctrl-C also reaches the JVM, so the pending startup may fail. The cluster's folder is removed either way.
     await starting.then((cluster) => cluster.stop()).catch(() => undefined);
     return;
   }

@@ -25,8 +25,8 @@ export type QuorumRoute = (from: number, to: number, ports: ZookeeperPorts) => P
 export const HOST = '127.0.0.1';
 
 /**
- * Makes a ZooKeeper server listen only on HOST, without its admin server. Other settings keep their defaults, as in
- * most installations.
+ * Settings that bind a ZooKeeper server's client port to HOST and disable its HTTP admin server. Other settings keep
+ * their defaults, as in most installations.
  */
 const ZOOKEEPER_PLACE = { clientPortAddress: HOST, 'admin.enableServer': 'false' };
 
@@ -47,7 +47,7 @@ export const BROKER_SIZES = {
   'transaction.state.log.min.isr': '1',
 };
 
-/** Writes DIRECTORY/zookeeper-N.properties and the data folder of each server. N starts at 1. */
+/** Creates zookeeper-N.properties and a data folder in `directory` for each ZooKeeper server, numbered from 1. */
 export async function writeZookeeperFiles(
   directory: string,
   servers: readonly ZookeeperPorts[],
@@ -75,7 +75,7 @@ export async function writeZookeeperFiles(
   }
 }
 
-/** Writes DIRECTORY/broker-ID.properties. */
+/** Writes `<directory>/broker-<id>.properties` for a broker that uses ZooKeeper. */
 export async function writeBrokerFile(
   directory: string,
   kafka: string,
@@ -96,7 +96,7 @@ export async function writeBrokerFile(
   });
 }
 
-/** Writes DIRECTORY/broker-ID.properties for a broker of a KRaft cluster. Broker 1 is also the controller. */
+/** Writes `<directory>/broker-<id>.properties` for a KRaft broker. Broker 1 is also the controller. */
 export async function writeKraftFile(
   directory: string,
   { id, host, port }: BrokerAddress,

@@ -1,4 +1,4 @@
-/** Where the servers of a cluster run: in the process of the specs, or in a JVM. */
+/** The kinds of test cluster: `embedded` imitates Kafka inside the test process, and `real` runs Kafka in a JVM. */
 export const CLUSTER_KINDS = ['embedded', 'real'] as const;
 export type ClusterKind = (typeof CLUSTER_KINDS)[number];
 

@@ -14,7 +14,7 @@ export function isRunning(pid: number): boolean {
     // The file reads "pid (name) state ...", where the name may contain any character. The states Z and X mean exited.
     return !/\) [ZX] [^)]*$/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
   } catch {
-    // This system has no /proc.
+    // Without /proc, a zombie cannot be detected, so assume that the process is running.
     return true;
   }
 }

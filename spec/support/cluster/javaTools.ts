@@ -66,8 +66,8 @@ function isExecutable(file: string): boolean {
 }
 
 /**
- * Runs a tool until it exits, and kills it if this process exits first. If the tool fails, the error contains its
- * output.
+ * Runs a JDK tool or Maven to completion. If the tool fails, rejects with an error that contains its output. The tool
+ * is killed if this Node.js process exits first.
  */
 export async function runJavaTool(tool: JavaTool, args: readonly string[], timeoutMs: number): Promise<void> {
   const file = findJavaTool(tool);

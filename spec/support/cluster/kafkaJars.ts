@@ -7,7 +7,7 @@ import { runJavaTool } from './javaTools';
 
 const POMS = path.join(__dirname, 'jars');
 
-/** The folder of everything that is downloaded or compiled. Git ignores it. */
+/** The cache folder for the jars, Java classes and other files that test clusters need. Git ignores it. */
 export const CACHE = path.resolve(__dirname, '../../../.cluster');
 
 /**

@@ -24,7 +24,8 @@ const LOGINS = `KafkaServer {
 
 export interface SecuredBrokersOptions {
   /**
-   * Each protocol gets a listener. The first listener uses the broker's port, and also carries inter-broker traffic.
+   * The security protocols that each broker offers, with one listener for each. The first listener uses the broker's
+   * main port, and also carries inter-broker traffic.
    */
   readonly protocols: readonly SecurityProtocol[];
   /**
@@ -79,8 +80,8 @@ async function tlsProperties(): Promise<BrokerProperties> {
 }
 
 /**
- * Writes the JAAS file and returns its path. The file goes into the shared cache folder, because its path must be put
- * in the JVM flags before the cluster's own folder is created.
+ * Writes the brokers' JAAS configuration to a file, and returns its path. The file is kept in the shared cache folder,
+ * because the JVM flags must contain its path before the cluster's own folder exists.
  */
 async function loginsFile(): Promise<string> {
   const name = `logins-${createHash('sha256').update(LOGINS).digest('hex').slice(0, 12)}`;

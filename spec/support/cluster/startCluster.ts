@@ -19,7 +19,10 @@ export interface TapOptions {
   readonly taps?: true | { readonly clients: string };
 }
 
-/** What `startCluster` returns. `taps` is empty unless the options ask for taps. */
+/**
+ * A running cluster, plus the proxies in front of its brokers (`taps`). There are proxies only if the `taps` option was
+ * set.
+ */
 export type Started<C = EmbeddedCluster> = C & { readonly taps: BrokerTaps };
 
 export interface EmbeddedOptions extends EmbeddedClusterOptions {

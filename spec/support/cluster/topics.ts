@@ -11,9 +11,9 @@ interface TopicNode {
 }
 
 /**
- * Returns the replicas of each partition. Broker (p % brokers) + 1 leads partition p, and the following brokers hold
- * the other replicas. Kafka starts its assignment at a random broker, but this function always starts at broker 1, so
- * that specs know which broker leads a partition.
+ * Returns a replica assignment: for each partition, the ids of the brokers that hold it. Broker (p % brokers) + 1 leads
+ * partition p, and the next brokers in id order are its followers. Unlike Kafka, which starts at a random broker, this
+ * function always starts at broker 1, so that specs know each partition's leader.
  */
 export function roundRobin(partitions: number, brokers: number, replicas = 1): number[][] {
   return Array.from({ length: partitions }, (_, partition) =>
@@ -31,7 +31,7 @@ export async function writeTopic(
   await zookeeper
     .create(`/config/topics/${topic}`, JSON.stringify({ version: 1, config }))
     .catch((error: unknown) => {
-      // A deleted topic of the same name may have left the node.
+      // The config node may be left over from a deleted topic of the same name.
       if (!(error instanceof Error) || error.name !== 'NODE_EXISTS') throw error;
       return zookeeper.set(`/config/topics/${topic}`, JSON.stringify({ version: 1, config }));
     });

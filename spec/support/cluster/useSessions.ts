@@ -8,7 +8,7 @@ import { ZookeeperAcls, type AclText } from './ZookeeperAcls';
 const DEFAULTS = { 'group.id': 'g', 'zookeeper.session.timeout.ms': 40_000 };
 
 export interface Sessions {
-  /** The paths whose watches have fired in this test. */
+  /** The znode paths whose watches have fired during the current test. */
   readonly fired: readonly string[];
   readonly open: (settings: object) => Promise<ZookeeperSession>;
   /**
@@ -17,7 +17,10 @@ export interface Sessions {
   readonly failureOf: (settings: object) => Promise<string>;
 }
 
-/** Opens ZooKeeper sessions from settings, as a connector does, and closes them after each test. */
+/**
+ * Returns functions that open ZooKeeper sessions from connector settings, in the same way as a connector. The sessions
+ * are closed after each test.
+ */
 export function useSessions(): Sessions {
   const sessions: ZookeeperSession[] = [];
   const fired: string[] = [];

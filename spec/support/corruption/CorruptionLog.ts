@@ -6,7 +6,7 @@ const SHOWN = 12;
 interface Entry {
   readonly kind: string;
   readonly link: LoggedLink;
-  /** The position of the response's first byte in the data sent on the connection. */
+  /** The number of bytes that had been sent on the connection before this corrupted response. */
   readonly atByte: number;
   readonly corrupted: Corrupted;
   isRead: boolean;
@@ -16,16 +16,16 @@ interface Entry {
 export interface LoggedLink {
   readonly number: number;
   readonly port: number;
-  /** The number of bytes passed to the network so far. */
+  /** The number of bytes sent to the process under test on this connection so far. */
   sentBytes: number;
 }
 
 /**
- * Records the corrupted responses that were sent. A response counts as delivered only if the process under test has
- * read at least its first byte. That process reports how many bytes it has read from each connection.
+ * Records the corrupted responses that a proxy has sent to the process under test. A response counts as delivered only
+ * once that process reports that it has read at least the response's first byte.
  */
 export class CorruptionLog {
-  /** The number of delivered responses, by kind. */
+  /** The number of corrupted responses that the process under test has read, by kind of corruption. */
   readonly delivered = new Map<string, number>();
   deliveredCount = 0;
   readonly #seed: number;
@@ -48,7 +48,10 @@ export class CorruptionLog {
     this.#entries.push({ kind, link, atByte: link.sentBytes, corrupted, isRead: false });
   }
 
-  /** Called when the process under test has closed its connection from `port`, after reading this many bytes. */
+  /**
+   * Records that the process under test read `bytes` bytes on the connection from client port `port`, and then closed
+   * it. The corrupted responses that start within those bytes now count as delivered.
+   */
   wasRead(port: number, bytes: number): void {
     const link = this.#links.get(port)?.shift();
     for (const entry of this.#entries) {

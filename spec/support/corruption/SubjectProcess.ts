@@ -6,10 +6,10 @@ import { waitFor } from '../waitFor';
 import type { CorruptionLog } from './CorruptionLog';
 import type { SubjectLine, Vitals } from './subject';
 
-/** Node's flags for the process. The heap is limited, so that a memory leak soon crashes the process. */
+/** Node.js flags for the child process under test. Its heap is limited, so that a memory leak soon crashes it. */
 const FLAGS = ['--expose-gc', '--max-old-space-size=256', '--require', 'tsx/cjs'];
 const MIB = 1024 * 1024;
-/** The process counts as hung after this long without a report. It normally reports five times a second. */
+/** The child process counts as hung if it sends no measurements for this long. It normally sends them every 200 ms. */
 const MAX_SILENCE_MS = 30_000;
 const MAX_WORK_MS = 1000;
 const MAX_MS_WITHOUT_PROGRESS = 90_000;
@@ -21,8 +21,9 @@ export interface SubjectLimits {
 }
 
 /**
- * Runs a script in a child process, the process under test. If that process crashes, hangs, reports a failure or
- * exceeds a limit, the methods that wait for it throw an error that lists the last corrupted responses.
+ * Runs and monitors the process under test: a child process whose script receives corrupted server responses. If the
+ * child crashes, hangs, reports a failure or exceeds a limit, any method that is waiting for it throws an error that
+ * lists the most recent corrupted responses.
  */
 export class SubjectProcess implements AsyncDisposable {
   readonly #process: LineProcess;
@@ -66,14 +67,17 @@ export class SubjectProcess implements AsyncDisposable {
     };
   }
 
-  /** Runs one of the script's commands (see `runSubject`), and resolves with its result. */
+  /** Tells the child process to run the function that its script registered as `name`, and resolves with the result. */
   async command(name: string, timeoutMs: number): Promise<unknown> {
     this.#process.writeLine(name);
     await this.#until(() => this.#results.length > 0, `the end of "${name}"`, timeoutMs);
     return this.#results.shift();
   }
 
-  /** Takes the current memory usage as the baseline, and starts to enforce the limits. */
+  /**
+   * Takes the child's current memory usage as the baseline, and starts to enforce the limits on memory growth, buffer
+   * size and event loop blocking.
+   */
   startCounting(): void {
     this.#base = this.#last;
     this.#peak = { ...this.#last, workMs: 0 };

@@ -18,8 +18,9 @@ final class KraftStorage {
   }
 
   /**
-   * Returns a cluster id: 16 bytes in base64url. It is a hash of the cluster's folder, so all brokers of a cluster get
-   * the same id, and clients can tell two clusters apart.
+   * Returns a cluster id: 16 bytes in base64url. It is a hash of the path of the folder that contains `settings`. Each
+   * cluster keeps all its settings files in its own folder, so its brokers get the same id, and clients can tell two
+   * clusters apart.
    */
   private static String clusterId(File settings) throws Exception {
     byte[] bytes = MessageDigest.getInstance("MD5").digest(settings.getAbsoluteFile().getParent().getBytes("UTF-8"));

@@ -6,7 +6,7 @@ final class Responses {
     void run() throws Exception;
   }
 
-  /** Runs the step and reports "ok", or "failed" with the reason. */
+  /** Runs `step`, then prints "> ok", or "> failed" and the root cause if `step` throws. */
   static void respond(Step step) {
     try {
       step.run();

@@ -25,13 +25,13 @@ final class Sessions {
         for (String path : (String[]) BEANS.getAttribute(bean, "EphemeralNodes")) line.append('\t').append(path);
         sessions.add(line.toString());
       } catch (JMException closedMeanwhile) {
-        // The connection has ended since the query.
+        // The connection closed after beans() had listed it, so skip it.
       }
     }
     return sessions;
   }
 
-  /** Calls terminateSession or terminateConnection for the session with this id. */
+  /** Calls a JMX operation (terminateSession or terminateConnection) on the session whose id is `wanted`. */
   static void invoke(String operation, String wanted) throws JMException {
     for (ObjectName bean : beans()) {
       if (id(bean).equalsIgnoreCase(wanted)) {

@@ -14,7 +14,7 @@ final class ZookeeperNode {
   private final String file;
   private final int port;
   private final boolean ensemble;
-  /** The server's main object; null while stopped. */
+  /** The running QuorumPeerMain or ZooKeeperServerMain; null while the server is stopped. */
   private Object main;
   private Thread thread;
   private volatile Throwable failure;
