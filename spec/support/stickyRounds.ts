@@ -61,8 +61,8 @@ export function movedBy(plan: Plan, members: readonly ClaimingMember[]): string[
 }
 
 /**
- * Runs both rounds of a cooperative rebalance, and lists in `faults` the rules that the assignments break. The checks
- * share no logic with the assignor.
+ * Runs both rounds of a cooperative rebalance, and returns their assignments as `first` and `last`. `faults` lists any
+ * violations, such as a partition that is assigned twice. The checks share no logic with the assignor.
  */
 export async function checkedRebalance(
   members: readonly ClaimingMember[],

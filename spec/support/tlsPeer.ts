@@ -10,7 +10,10 @@ export interface Handshake {
   readonly cipher: string;
 }
 
-/** Starts a local TLS server that requests a client certificate, and connects to it with these connector settings. */
+/**
+ * Starts a local TLS server that requests a client certificate, and connects to it with the TLS configuration that a
+ * connector would derive from `settings`.
+ */
 export async function handshakeWith(options: TlsOptions, settings: object): Promise<Handshake> {
   const required = { 'group.id': 'g', 'zookeeper.connect': 'localhost', 'security.protocol': 'SSL' };
   const secureContext = resolveConfig({ ...required, ...settings }).security.tls?.contexts.current();

@@ -1,8 +1,8 @@
 import { clusterKind } from './cluster/clusterKinds';
 
 /**
- * The patched clocks advance by at most this much between two readings. Any time beyond that is treated as a stall of
- * the process, and is left out.
+ * While `useClocksWithoutStalls` is active, `performance.now()` and `Date.now()` advance by at most this much between
+ * two readings. Any further time counts as a stall of the process, and is not added to the clocks.
  */
 const MAX_STEP_MS = 50;
 const READ_EVERY_MS = 10;

@@ -62,7 +62,7 @@ export async function zkconsumer(
   return { code: await running.exited, stdout: running.stdout, stderr: running.stderr };
 }
 
-/** Runs a `zkconsumer` command with these settings in a temporary `--command-config` file. */
+/** Writes `settings` to a temporary file, and runs a `zkconsumer` command with that file as `--command-config`. */
 export async function zkconsumerWith(settings: object, line: string): ReturnType<typeof zkconsumer> {
   const folder = await mkdtemp(path.join(tmpdir(), 'command-config-'));
   try {
@@ -86,7 +86,7 @@ export function rowsOf(table: string): Record<string, string>[] {
   return rows.map((cells) => Object.fromEntries(titles.map((title, n) => [title, cells[n] ?? ''])));
 }
 
-/** Returns one string for each row of the printed table: the cells of these columns, separated by spaces. */
+/** Parses `stdout` as a table. For each row, returns the cells in the columns named by `titles`, joined by spaces. */
 export function columnsOf({ stdout }: Printed, ...titles: readonly string[]): string[] {
   return rowsOf(stdout).map((row) => titles.map((title) => row[title]).join(' '));
 }

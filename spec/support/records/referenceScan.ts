@@ -2,14 +2,17 @@ import { hasValidChecksum, lastOffsetOf } from './referenceBatch';
 
 const MAX_OFFSET = BigInt(Number.MAX_SAFE_INTEGER) - 1n;
 
-/** The result of scanning a message set. The fields are named as in the result of `scanMessageSet` in lib/. */
+/**
+ * The result of scanning a message set: the size of its valid part, the next offset to fetch (-1 if no message or batch
+ * is valid), and whether the scan stopped at damaged data.
+ */
 export interface ReferenceScan {
   readonly validBytes: number;
   readonly nextOffset: bigint;
   readonly damaged: boolean;
 }
 
-/** Finds the complete entries at the start of fetched bytes, and the offset at which the next fetch starts. */
+/** Finds the complete entries (messages or batches) at the start of `bytes`, and the next offset to fetch. */
 export function scanByReference(bytes: Buffer): ReferenceScan {
   let at = 0;
   let last: bigint | null = null;
@@ -33,8 +36,9 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
 }
 
 /**
- * Returns the last offset of a batch, normally as stated in its header. If the stated offset is invalid or overlaps the
- * next entry, and the batch's checksum is also wrong, the batch is assumed to end just before the next entry.
+ * Returns the last offset of `batch`, normally as stated in its header. `rest` holds the bytes after the batch. If the
+ * batch's checksum is wrong, and the stated offset is invalid or not below the first offset in `rest`, the batch is
+ * assumed to end just before that first offset.
  */
 function trustedLast(batch: Buffer, rest: Buffer): bigint | null {
   const stated = lastOffsetOf(batch);

@@ -14,7 +14,7 @@ export interface Sample {
   readonly response: FetchResponse;
 }
 
-/** A named way to write sample entries to a log. */
+/** A function that writes one kind of sample data to a log, such as gzip batches, and a name for that data. */
 type Recipe = readonly [name: string, write: (log: SampleLog, chance: Chance) => void];
 
 const styles = [0, 1, 2, 3, 4];
@@ -86,8 +86,8 @@ const mixedRecipes: readonly Recipe[] = [
 ];
 
 /**
- * Returns the recipes for the entries that a broker may send in this Fetch version. Some recipes use a message format
- * that is newer than the Fetch version, because the protocol does not forbid that.
+ * Returns the recipes for the messages and batches that a broker may send in the given Fetch version. Some recipes use
+ * a message format that is newer than the Fetch version, because the protocol does not forbid that.
  */
 function recipesOf(version: SpecFetchVersion): readonly Recipe[] {
   if (version < 2) return [...oldRecipes(0), ...mixedRecipes];

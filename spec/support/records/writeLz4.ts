@@ -25,7 +25,10 @@ export function uint32LE(value: number): Buffer {
   return bytes;
 }
 
-/** Returns the extra bytes that encode a length of 15 or more, which does not fit in the token's four bits. */
+/**
+ * Returns the extra length bytes of an LZ4 sequence. The sequence's first byte (the token) has only four bits for each
+ * length, so lengths of 15 or more need extra bytes.
+ */
 function more(length: number): number[] {
   if (length < 15) return [];
   const rest = length - 15;

@@ -3,8 +3,8 @@ import { copySteps } from './copySteps';
 const XERIAL_MAGIC = Buffer.from([0x82, ...Buffer.from('SNAPPY'), 0]);
 const MAX_COPY_BYTES = 64;
 /**
- * Snappy encodes a literal's length minus 1. Values below this limit fit in the tag byte, and larger values follow the
- * tag in extra bytes.
+ * Snappy stores the length of a literal as `length - 1`. If that number is below this limit, it fits in the literal's
+ * first byte (the tag). Otherwise, it follows the tag in extra bytes.
  */
 const MIN_LONG_LITERAL = 60;
 

@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.types.Type;
 
 /**
  * Prints the layout of Kafka's own requests and responses in all versions, each with a sample encoded by Kafka. To
- * create the fixture again, run any spec with Kafka 3.9.1 first, which downloads the jars, and then:
+ * regenerate kafkaSchemas.json, first run any spec with Kafka 3.9.1, which downloads Kafka's jars. Then run:
  *
  *   JARS=$(dirname "$(find .cluster/jars -name kafka-clients-3.9.1.jar | head -1)")
  *   java -cp "$JARS/*" spec/support/testing/KafkaSchemas.java > spec/fixtures/testing/kafkaSchemas.json

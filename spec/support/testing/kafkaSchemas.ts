@@ -38,8 +38,8 @@ export function kafkaSchemas(): readonly KafkaSchema[] {
 }
 
 /**
- * Returns all versions of the requests or responses in the Kafka 3.9.1 fixture, followed by the newer versions that the
- * connector uses, from the Kafka 4 fixture.
+ * Returns the layout and a sample of each request or response in the schema fixtures, one item per API version. The
+ * versions of Kafka 3.9.1 come first, followed by the newer Kafka 4 versions that the connector uses.
  */
 export function kafkaMessages(side: 'request' | 'response'): KafkaMessage[] {
   return [...kafkaSchemas(), ...schemasIn('kafka4Schemas.json')].flatMap((schema) =>

@@ -39,7 +39,10 @@ const COMPACT_IF_FLEXIBLE = new Map<AnyType, string>([
   [nullableBytes, 'RECORDS'],
 ]);
 
-/** Describes a type's layout in one version, in the notation that KafkaSchemas.java prints. */
+/**
+ * Describes a type's wire layout in one API version, such as `{name:STRING ids:[INT32]}`. The Kafka schema fixtures use
+ * the same notation, so specs can compare the two.
+ */
 export function layoutOf(type: AnyType, version: number, isFlexible: boolean): string {
   if (isStruct(type)) return structLayout(type, version, isFlexible);
   if (isNullableStruct(type)) return `${structLayout(type.present, version, isFlexible)}?`;

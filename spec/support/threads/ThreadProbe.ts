@@ -36,7 +36,7 @@ export class ThreadProbe implements Disposable {
     this.#channel.onmessage = (event) => this.#reports.push((event as { data: Report }).data);
   }
 
-  /** The calls that have started so far. */
+  /** The calls of the message handler that have started so far, on any thread. */
   get calls(): ThreadCall[] {
     return this.#received().filter((report) => 'offset' in report);
   }
@@ -89,8 +89,8 @@ export class ThreadProbe implements Disposable {
   }
 
   /**
-   * Unblocks all waiting threads, such as those handling a message with the value "block". From then on, such messages
-   * no longer block.
+   * Unblocks the worker threads. The test handler blocks its thread on certain messages, such as those with the value
+   * "block", until this method is called. Afterwards, such messages no longer block.
    */
   openGate(): void {
     Atomics.store(this.#gate, 0, 1);
@@ -102,8 +102,8 @@ export class ThreadProbe implements Disposable {
   }
 
   /**
-   * Returns all reports that the threads have sent, even those that the event loop has not delivered yet. So if a
-   * handler call has no report here, it has not started.
+   * Returns all reports of handler calls and aborts that the worker threads have sent, even those that the event loop
+   * has not delivered yet. So a handler call that is missing from the result has not started.
    */
   #received(): Report[] {
     const port = this.#channel as unknown as MessagePort;

@@ -1,4 +1,7 @@
-/** A handler for `forEachInThread`. The value of each message names one of the `ACTIONS` to run. See ThreadProbe.ts. */
+/**
+ * A message handler for specs of `forEachInThread`. The value of each message names a function in `ACTIONS` to run,
+ * optionally with an argument, as in "compute 50".
+ */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { threadId, workerData } from 'node:worker_threads';
@@ -8,7 +11,7 @@ const gate = new Int32Array(memory);
 const calls = new BroadcastChannel(channel);
 calls.unref();
 
-/** Blocks the thread, as a computation would, until the spec opens the gate. */
+/** Blocks the thread, as a computation would, until the spec calls `ThreadProbe.openGate` or `isOver` returns true. */
 function waitAtGate(isOver = () => false) {
   while (Atomics.load(gate, 0) === 0 && !isOver()) Atomics.wait(gate, 0, 0, 5);
 }
@@ -33,7 +36,7 @@ const ACTIONS = {
   exitLater: () => void setTimeout(() => process.exit(8), 20),
   leaveTimer: () => void sleep(600_000),
   crash: () => sleep(1).then(() => new Promise(() => setTimeout(() => JSON.parse('{')))),
-  /** Stays in a native call, where Node cannot terminate the thread, until the spec has written to this FIFO. */
+  /** Blocks until the spec has written to the FIFO `file`. Node cannot terminate a thread during this native call. */
   readFifo: (file) => readFileSync(file),
   print: (bytes) => process.stdout.write('x'.repeat(Number(bytes))),
   printAndBlock() {

@@ -19,7 +19,10 @@ export interface ProduceOptions {
   readonly isAppendTime?: boolean;
 }
 
-/** A topic with one partition, from which a fixture is made. Records the produced messages and the fetch responses. */
+/**
+ * A single-partition topic on a real broker. The class records the messages produced to the topic and the broker's
+ * Fetch responses, so that both can be saved as a test fixture.
+ */
 export class TopicUnderCapture {
   readonly topic: string;
   readonly #cluster: RealCluster;
@@ -63,7 +66,7 @@ export class TopicUnderCapture {
     this.#note(messages, await producer.send(this.topic, 0, messages), options);
   }
 
-  /** Sends an encoded message set of format 0, and records the given messages as its content. */
+  /** Sends `messageSet`, which is already encoded in format 0. `messages` must list its content, for the fixture. */
   async produceRaw(messageSet: Buffer, messages: readonly JvmOutgoing[]): Promise<void> {
     await using producer = new Producer({ brokers: this.#cluster.brokers });
     const base = await producer.sendRaw(this.topic, 0, messageSet);
@@ -118,7 +121,10 @@ export class TopicUnderCapture {
     });
   }
 
-  /** Captures a response for each of the given Fetch versions. The default is all `fetchVersions` of the release. */
+  /**
+   * Captures a response for each Fetch version in `versions`: by default, all that are listed for this broker's
+   * release.
+   */
   async captureAll(
     args: Partial<FetchArguments> = {},
     versions: readonly FetchVersion[] = releaseOf(this.#cluster.kafka).fetchVersions,
@@ -127,8 +133,8 @@ export class TopicUnderCapture {
   }
 
   /**
-   * Captures truncated responses for each Fetch version: one that ends inside the last entry, and one that ends inside
-   * the first.
+   * Captures two truncated responses for each Fetch version: one ends inside the log's last message or batch, and the
+   * other ends inside the first.
    */
   async captureCut(): Promise<void> {
     for (const version of releaseOf(this.#cluster.kafka).fetchVersions) {

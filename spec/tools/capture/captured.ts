@@ -34,8 +34,8 @@ export interface CapturedMessage {
   /** The format in which the broker stores the message. */
   readonly format: 0 | 1 | 2;
   /**
-   * Why some consumers do not get the message. Omitted if all consumers get it. `open` means that, at the time of the
-   * fetch, the message was part of an open transaction or came after the start of one.
+   * Why the message is hidden from some or all consumers. Omitted if it is not hidden. `open` means that, at the time
+   * of the fetch, the message was part of an open transaction or came after the start of one.
    */
   readonly fate?: 'aborted' | 'open' | 'compacted';
 }

@@ -5,8 +5,8 @@ import { messageFor, START_MS } from './scenarios';
 import { TopicUnderCapture } from './TopicUnderCapture';
 
 /**
- * Keeps the log in one segment. The timestamps of messages and transaction markers are years apart, which would
- * otherwise roll the segment.
+ * A topic configuration that keeps the log in one segment. The test messages have timestamps from 2017, while
+ * transaction markers get the current time. By default, that gap would make the broker start a new segment.
  */
 const ONE_SEGMENT = { 'segment.ms': '9000000000000' };
 

@@ -5,8 +5,8 @@ export interface WalkedResponse extends Pick<Capture, 'errorCode' | 'highWaterma
 }
 
 /**
- * Extracts the fields that a fixture stores next to a raw fetch response, such as the high watermark. Reads only the
- * response's header and the offset and size of each message or batch.
+ * Extracts the error code, the high watermark and the extent of the records from a raw Fetch response for one
+ * partition. Reads only the response's header and the offset and size of each message or batch.
  */
 export function walkResponse(body: Buffer, fetchVersion: FetchVersion): WalkedResponse {
   let at = 0;

@@ -67,9 +67,9 @@ export class Ledger {
   }
 
   /**
-   * Returns the longest time that a message has waited for the handler within one of the periods. Only messages of
-   * "live" partitions count. These partitions get a steady flow of messages instead of a backlog. A message that is not
-   * delivered within a period counts as waiting until the period ends.
+   * Returns the longest time that a message waited for the handler, counting only the part of a wait that falls within
+   * one of `periods`. Considers only the odd-numbered ("live") partitions, which get a steady flow of messages instead
+   * of a backlog.
    */
   longestLiveWaitMs(periods: readonly Period[]): number | null {
     const live = this.#entries.filter((_, partition) => isLive(partition)).flat();

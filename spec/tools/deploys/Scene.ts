@@ -10,7 +10,7 @@ import { Service, TOPIC } from './Service';
 import { RUN } from './Workload';
 
 const PRODUCER_BATCH = 50;
-/** How long `catchUp` waits. It is longer than the slowest handler call. */
+/** How long `catchUp` lets the group read its remaining messages. This is longer than the slowest handler call. */
 const CATCH_UP_MS = 70_000;
 const VALUE = Buffer.alloc(RUN.valueBytes);
 
@@ -80,8 +80,8 @@ export class Scene {
   }
 
   /**
-   * Simulates CPU-bound work: blocks the member's process for the total `workMs` of the messages, while the cluster
-   * keeps running. Returns that time.
+   * Simulates CPU-bound work: blocks the calling consumer's simulated process while the cluster keeps running. Returns
+   * how long it blocked, which is the total `workMs` of `messages`.
    */
   async compute(messages: readonly Message[]): Promise<number> {
     const entries = messages.map((message) => this.ledger.begin(message));

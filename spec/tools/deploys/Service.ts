@@ -4,7 +4,7 @@ import { SimulatedProcess, type Simulation } from '../schedules/simulated/Simula
 
 export const TOPIC = 'orders';
 
-/** The members of the group, each in a simulated process. */
+/** The consumer group that is being measured. Each member is a connector in its own simulated process. */
 export class Service {
   lostSessions = 0;
   readonly #simulation: Simulation;
@@ -47,8 +47,8 @@ export class Service {
   }
 
   /**
-   * Shuts down the oldest member and then kills its process, which ends any handler that is still running. A message
-   * that the member committed before its handler had finished therefore counts as lost.
+   * Shuts down the oldest member and then kills its process, which ends any handler that is still running. So if the
+   * member has committed the offset of a message that it is still handling, that message counts as lost.
    */
   async stopOldest(): Promise<void> {
     const oldest = this.#members.shift();

@@ -10,8 +10,8 @@ export type Loop =
 export type Keys = 'even' | 'Zipf' | 'hot' | 'clustered' | 'interleaved';
 
 /**
- * How long the handler takes for each message, or for each batch if the text ends in "per batch". 'heavy tail' means a
- * random time per message that is usually short, but can reach a minute.
+ * How long the message handler takes: a fixed time per message ('50 ms') or per batch ('50 ms per batch'). 'heavy tail'
+ * means a random time per message that is usually short, but can reach a minute.
  */
 export type Handler = `${number} ms` | 'heavy tail' | `${number} ms per batch`;
 
@@ -23,11 +23,11 @@ export interface Workload {
 }
 
 /**
- * The group in each scenario. In a `deploy`, the members are replaced one by one. In a `join`, a second member joins
- * and takes over the only partition.
+ * The size of the consumer group and its topic in each scenario. In a `deploy`, the members are replaced one by one. In
+ * a `join`, a second member joins and takes over the only partition.
  *
  * Each even-numbered partition starts with `backlog` messages. The odd-numbered ones get a steady flow of new ("live")
- * messages instead. Alternating them gives every member in a deploy partitions of both kinds.
+ * messages instead. The two kinds alternate so that every member in a deploy owns some of each.
  */
 export const GROUPS = {
   deploy: { members: 3, partitions: 24, backlog: 12_000 },
@@ -43,15 +43,15 @@ export const RUN = {
    */
   calmMs: 60_000,
   /**
-   * Replaces `calmMs` for handlers that take 500 ms. A consumer loop reads some messages ahead when it starts, and in a
-   * shorter period those messages would inflate the measured throughput.
+   * How long the group runs undisturbed if the handler takes 500 ms per message. A consumer loop reads some messages
+   * ahead when it starts, and over the shorter `calmMs` those messages would inflate the measured throughput.
    */
   longCalmMs: 600_000,
   /** The pause between the end of one rebalance and the next step of a deploy. */
   stepMs: 3_000,
   /**
    * The interval at which new messages are produced during the run. It is not a multiple of any handler's duration, so
-   * that messages arrive at varying points in a stream's round-robin over its partitions.
+   * that messages do not always arrive at the same point in the consumer's cycle through its partitions.
    */
   liveIntervalMs: 470,
 } as const;

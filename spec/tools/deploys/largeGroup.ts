@@ -6,8 +6,8 @@ import type { Simulation } from '../schedules/simulated/Simulation';
 import { Service, TOPIC } from './Service';
 
 /**
- * How long to wait before reading ZooKeeper's request counter. The wait lets the last rebalance finish, even if that
- * rebalance began after all partitions seemed to be assigned.
+ * How long to wait before reading ZooKeeper's request counter. Another rebalance can begin even after all partitions
+ * have an owner, and this wait lets it finish.
  */
 const SETTLE_MS = 1_000;
 

@@ -8,15 +8,15 @@ import type { LargeGroup, RequestCounts } from './largeGroup';
 import type { UnevenFigures, UnevenWork } from './unevenWork';
 import type { Figures, Workload } from './Workload';
 
-/** The folder for the bundled worker. It is inside the repository, so that the bundle can resolve node_modules. */
+/** The folder in which worker.ts is bundled. It is inside the repository, so that the bundle finds node_modules. */
 const FOLDER = path.join(ROOT, 'build', 'deploys');
 const SEED = 1;
-/** The worker's timeout. It is generous, because it is only meant to end an endless loop. */
+/** The timeout of the child process that runs a workload. It is generous, because it only has to end endless loops. */
 const LIMIT_MS = 300_000;
 
 /**
- * Runs the workload in a child process, because the simulation permanently replaces the timers and sockets of its
- * process.
+ * Runs `workload` with a simulated clock and network, and returns the measured figures. It uses a child process,
+ * because the simulation permanently replaces the timers and sockets of its process.
  */
 export function measure(workload: Workload): Promise<Figures>;
 export function measure(workload: UnevenWork): Promise<UnevenFigures>;

@@ -16,8 +16,9 @@ const DRAW_KEY = {
 };
 
 /**
- * Chooses the key of a message. A random key is drawn again until `belongs` confirms that it maps to the partition
- * being filled. A key that is frequent in the topic therefore dominates that one partition.
+ * Chooses the key of the message at `offset`, following the distribution named by `keys`. For random distributions, it
+ * draws keys until `belongs` confirms that one maps to the message's partition. As in Kafka, a frequent key therefore
+ * dominates a single partition.
  */
 export function drawKey(keys: Keys, offset: number, belongs: (key: number) => boolean, draw: Draw): number {
   if (keys === 'clustered') return Math.floor(offset / CLUSTER_SIZE);

@@ -33,8 +33,8 @@ const byKey =
     });
 
 /**
- * A case with one busy key, which measures how long the other keys wait. Every 100 ms, a new key gets one message that
- * takes about 50 ms, and the busy key gets `countAt(tick)` messages that take about `workMs` each.
+ * Builds a workload that measures how much one busy key delays the other keys. Every 100 ms (one tick), the busy key
+ * gets `countAt(tick)` messages that take about `workMs` each, and a new key gets one that takes about 50 ms.
  */
 function besideOneKey(workMs: number, countAt: (tick: number) => number): UnevenCase {
   return {
@@ -55,8 +55,8 @@ function besideOneKey(workMs: number, countAt: (tick: number) => number): Uneven
 }
 
 /**
- * A case with CPU-bound work. A fraction (`share`) of the messages block the process for `expensiveMs` each, and the
- * others block it for 1 ms.
+ * Builds a CPU-bound workload. For a fraction (`share`) of the messages, the handler blocks the process for
+ * `expensiveMs`. For the others, it blocks for 1 ms.
  */
 function computing(share: number, expensiveMs: number): UnevenCase {
   let longBlocks = 0;
@@ -79,7 +79,7 @@ function computing(share: number, expensiveMs: number): UnevenCase {
   };
 }
 
-/** A case in which 500 new messages arrive per second, and the handler simulates one database insert per batch. */
+/** Builds a workload with 500 new messages per second, whose handler simulates one database insert per batch. */
 function liveInserts(loop: 'batches' | 'forEachBatch', partitions: number, insertMs: number): UnevenCase {
   return {
     brokers: 3,
@@ -118,8 +118,8 @@ function backlog(concurrency: number, messageAt: (offset: number, draw: Draw) =>
 }
 
 /**
- * A case in which a second member joins while the lag is about 900 messages. It counts how many messages are then
- * processed twice. A quarter of the messages have the same key, so the handler falls behind on that key.
+ * Builds a workload in which a second member joins the group while the lag is about 900 messages, and counts the
+ * messages that are then processed twice. A quarter of the messages share a key, on which the handler falls behind.
  */
 function joinAtShortLag(options: ForEachOptions): UnevenCase {
   return {

@@ -170,8 +170,8 @@ function jvmClasses(): string[] {
 }
 
 /**
- * Returns a shorter form of `settingFacts`, without the facts that are obvious or that the page states once for all
- * settings.
+ * Returns short statements about a setting, such as its default and its minimum, for configuration.md. Leaves out what
+ * is obvious, and what the page states once for all settings.
  */
 function shortFacts(setting: Setting): string[] {
   const isRelaxedThere = setting.type === 'int' && setting.inCoordinatorGroups?.lowersOther === true;

@@ -28,8 +28,8 @@ export function connectorConfigSource(): string {
 }
 
 /**
- * Returns the source of `ConnectorSettings`, the type of the constructor's argument, which is derived from
- * `ConnectorConfig`.
+ * Returns the source code of the type `ConnectorSettings`, which the connector's constructor accepts. That type is
+ * derived from `ConnectorConfig`.
  */
 function connectorSettings(): string {
   const wider = SETTINGS.filter(([, setting]) => widerTypes(setting).length > 0);
@@ -46,9 +46,9 @@ function connectorSettings(): string {
       ]),
       '      }',
     ].join('\n');
-  // The order of the union's variants matters: if the user's settings match no variant, TypeScript's error suggests the
-  // last one. That must not be `group.membership=none`, because a user who followed the suggestion would have every
-  // process read all partitions.
+  // `ConnectorSettings` contains a union with one variant for each value of `group.membership`. If a user's settings
+  // match no variant, TypeScript's error suggests the last one. So `none` must not come last: if the user followed that
+  // suggestion, every process would read all partitions.
   return `/**
  * The settings that a connector takes: those of {@link ConnectorConfig}, and the values of the Java consumer.
  * \`zookeeper.connect\` is required, except with \`group.membership=coordinator\`, which requires \`bootstrap.servers\`.
@@ -82,7 +82,7 @@ function declaration(name: string, mark: '' | '?', type: string, spaces = 2): st
   const start = `${indent}readonly '${name}'${mark}:`;
   const types = [...type.split(' | '), ...(mark === '?' ? ['undefined'] : [])];
   const union = `${types.join(' | ')};`;
-  // Try the same layouts as Prettier, in the same order.
+  // Break lines as Prettier does: use one line if it fits, else move the type to the next line, else split the union.
   const fitting = [`${start} ${union}`, `${start}\n${indent}  ${union}`].find((text) =>
     text.split('\n').every((line) => line.length <= LINE_LENGTH),
   );

@@ -11,8 +11,8 @@ const BYTES_PER_PLACE = 8;
 
 /**
  * Counts the bytes requested from `Buffer.alloc` and similar functions (which node:zlib also uses), and from
- * constructors such as `new Uint8Array(n)`. Failed allocations count too. Other memory is not counted: it can only grow
- * gradually, so a case would hit the fuzzer's time limit before it used too much.
+ * constructors such as `new Uint8Array(n)`. Failed allocations count too. Other memory is not counted, because it can
+ * only grow gradually: a fuzz case would reach its time limit before it used too much.
  */
 export class AllocationMeter {
   #bytes = 0;

@@ -20,23 +20,23 @@ import { fixChecksums } from '../../support/corruption/responses/entries';
 const FIXED_CHECKSUMS_SHARE = 0.8;
 const MAX_TRIES = 40;
 
-/** A damaged response, and how to read it. */
+/** One test case of the fuzzer: a damaged Fetch response, and the settings with which the client must read it. */
 export interface FuzzCase {
   readonly number: number;
   readonly version: SpecFetchVersion;
   readonly body: Buffer;
   /** The corruptions that were applied. */
   readonly kinds: readonly string[];
-  /** True if the checksums of the entries were recomputed after the corruptions. */
+  /** True if the checksums of the response's messages and batches were recomputed after it was damaged. */
   readonly hasFixedChecksums: boolean;
   /** The undamaged responses that the body was made from. */
   readonly samples: readonly Sample[];
   readonly isolationLevel: 'read_committed' | 'read_uncommitted';
-  /** The random source for the choices during the check, such as the offset to read from. */
+  /** The random number generator for choices made while this case runs, such as the offset to read from. */
   readonly chance: Chance;
   /**
-   * The random source for `LayoutCheck`, a separate check that runs in every case. It damages and decodes one more
-   * response, which may belong to any Kafka API.
+   * The random number generator for `LayoutCheck`. Besides its Fetch response, each case tests one damaged response of
+   * a random Kafka API, and this generator chooses that response and its damage.
    */
   readonly layoutChance: Chance;
 }
@@ -52,7 +52,7 @@ function chanceOf(seed: number, number: number): Chance {
   return new Chance(Math.imul(seed ^ 0x5bd1_e995, 0x85eb_ca6b) ^ Math.imul(number + 1, 0x9e37_79b1));
 }
 
-/** Creates a case from its seed and number alone. */
+/** Creates a fuzz case by damaging one of `samples`. All random choices depend only on `seed` and `number`. */
 export function makeCase(samples: readonly Sample[], seed: number, number: number): FuzzCase {
   const chance = chanceOf(seed, number);
   const sample = chance.of(samples);

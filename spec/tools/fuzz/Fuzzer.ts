@@ -19,8 +19,8 @@ import { MAX_CASE_MS } from './limits';
 import { mustBeOriginal } from './originals';
 
 /**
- * How many cases run under a single timeout. Cases share a timeout because setting one up takes as long as running
- * several cases.
+ * How many fuzz cases run under one shared timeout. A timeout per case would be too slow, because setting up a node:vm
+ * timeout takes as long as running several cases.
  */
 const CASES_PER_TIMER = 200;
 /**
@@ -63,7 +63,9 @@ export class Fuzzer {
     return makeCase(this.#samples, this.#seed, number);
   }
 
-  /** Runs cases until one fails, all are done or the time is over. Returns the failed case or null. */
+  /**
+   * Runs `count` cases from `firstCase` on, but stops at a failure or after `maxMs`. Returns the failed case or null.
+   */
   run(firstCase: number, count: number, maxMs = Infinity): FailedCase | null {
     const startMs = performance.now();
     const end = firstCase + count;
@@ -158,7 +160,7 @@ export class Fuzzer {
   }
 }
 
-/** Chooses the offset to read from: 0 in half of the cases, and otherwise at or near the offset of an entry. */
+/** Chooses the offset to read from: half the time 0, and otherwise at or near a message or batch in `records`. */
 function startIn(records: Buffer, chance: Chance): number {
   const { entries } = entriesIn(records);
   if (entries.length === 0 || chance.isTrue(0.5)) return 0;

@@ -14,7 +14,10 @@ import { decoderOf, numberOf, skipTags, type Fields, type Value } from './readBy
 /** Two encodings of the tagged fields at the end of a response header: an empty list, and a list with one field. */
 const HEADERS = [Buffer.from([0]), Buffer.from([1, 9, 2, 0xff, 0xff])];
 
-/** One version of one kind of response, with the client's request and the reference decoder for it. */
+/**
+ * A response to fuzz, for one API and version. It includes the client's request, which decodes the response, and an
+ * independent reference decoder to compare with.
+ */
 interface Target extends KafkaMessage {
   readonly request: KafkaRequest<unknown>;
   readonly decode: (reader: SlowReader) => Fields;
@@ -40,7 +43,7 @@ export class LayoutCheck {
     );
   }
 
-  /** Checks one response, and returns its outcome, such as `Metadata rejected`. */
+  /** Damages and checks one random response. Returns the API's name and the outcome, such as `Metadata rejected`. */
   check(chance: Chance): string {
     const target = chance.of(this.#targets);
     const { version, request } = target;
@@ -110,7 +113,8 @@ function hasAll(ours: unknown, theirs: Value): boolean {
 const listOf = (value: Value | undefined): readonly Fields[] => (value ?? []) as readonly Fields[];
 
 /**
- * Returns a fetch request that maps each topic id in the response to a topic name. The id itself is used as the name.
+ * Returns a Fetch request with which the client can decode `response`. The client needs a topic name for each topic id
+ * in the response, so the request uses each id as its own name.
  */
 function fetchOfTopicsIn(response: Fields | null): KafkaRequest<unknown> {
   const ids = listOf(response?.['responses']).flatMap(({ topicId }) =>

@@ -19,7 +19,7 @@ function byReference({ version, body }: FuzzCase): FetchResponse | null {
   }
 }
 
-/** Throws unless both decoders have found the same partitions with the same fields. */
+/** Throws unless the client (`ours`) and the reference decoder (`theirs`) found the same partitions and fields. */
 function mustAgree(ours: LibResponse, theirs: FetchResponse): void {
   must(ours.errorCode === theirs.errorCode, () => `error ${ours.errorCode}, not ${theirs.errorCode}`);
   const expected = theirs.topics.flatMap(({ topic, partitions }) =>

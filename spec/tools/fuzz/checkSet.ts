@@ -97,7 +97,7 @@ function checkScan(records: Buffer): void {
   );
 }
 
-/** A partition of a response, as both decoders have read it. */
+/** One partition of a Fetch response, as decoded by the client (`fetched`) and by the reference decoder. */
 export interface ReadPartition {
   readonly fetched: FetchedPartition;
   readonly byReference: PartitionResponse;

@@ -8,7 +8,7 @@ import { MAX_INFLATED_BYTES, zstdOfLib } from './limits';
 
 /** The content of a response before it is damaged. */
 interface Content {
-  /** Each message, serialized as a string. `placed` holds the same strings, each prefixed with the message's offset. */
+  /** Each message, serialized as a string without its offset. In `placed`, each string also includes the offset. */
   readonly messages: ReadonlySet<string>;
   readonly placed: ReadonlySet<string>;
   readonly entries: ReadonlySet<string>;
@@ -53,11 +53,11 @@ function contentOf(sample: Sample): Content {
 }
 
 /**
- * Throws if a decoded message does not occur in the undamaged samples, because checksum validation should have rejected
- * any changed message. Do not call this if the fuzzer has recomputed the checksums.
+ * Throws if any of `messages` is missing from the undamaged responses that the fuzz case was made from: the checksums
+ * should have exposed any changed message. Do not call this if the fuzzer has recomputed the checksums.
  *
- * Checksums do not cover offsets, so a damaged offset can go unnoticed. Offsets are therefore compared only if every
- * message and batch in the response is byte for byte as in the samples.
+ * Checksums do not cover offsets, so a damaged offset can go unnoticed. Offsets are therefore compared only if the
+ * damage has left every message and batch unchanged.
  */
 export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
   const contents = one.samples.map(contentOf);

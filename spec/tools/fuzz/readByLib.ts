@@ -5,7 +5,7 @@ import { MessageCursor, type MessageCursorOptions } from '../../../lib/kafka/rec
 import type { SpecFetchVersion } from '../../support/records/fetchResponse';
 import { must } from './FuzzFailure';
 
-/** A message as the cursor returned it. */
+/** A message as read by `MessageCursor`, the client's decoder for message sets. */
 export type LibMessage = Pick<
   MessageCursor,
   'offset' | 'key' | 'value' | 'timestamp' | 'timestampType' | 'headers'
@@ -48,8 +48,8 @@ export interface HowToRead {
 }
 
 /**
- * Reads a message set to its end or to the first ConnectorError, and checks that the cursor then keeps throwing that
- * error. Throws any other error.
+ * Reads a message set with the client's `MessageCursor`, up to its end or the first ConnectorError. After such an
+ * error, checks that further reads throw the same error, and returns it. Throws any other error.
  */
 export function readSetByLib(
   { records, topic, partition }: FetchedPartition,
