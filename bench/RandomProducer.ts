@@ -33,7 +33,8 @@ export class RandomProducer implements Disposable {
   }
 
   /**
-   * Writes to random partitions at a steady rate. Each message's value is all zero bytes, unless `fill` overwrites it.
+   * Writes `count` messages to random partitions at a steady rate. Each message's value is all zero bytes, unless
+   * `fill` overwrites it.
    */
   async write(count: number, perSecond: number, fill?: (value: Buffer) => void): Promise<void> {
     const startMs = performance.now();

@@ -35,8 +35,8 @@ export function savedSectionsOf(
   report: Report,
 ): Map<string, string> {
   const sections = new Map<string, string>();
-  // The saved report of a benchmark in COMPARISONS includes figures for other Kafka clients. Do not overwrite that
-  // report if this run did not measure those clients.
+  // COMPARISONS lists the benchmarks whose saved reports include figures for other Kafka clients. Do not overwrite such
+  // a report if this run did not measure those clients.
   const page = COMPARISONS.includes(part) && !isCompared ? null : PAGES[part];
   if (page !== null) sections.set(page, figuresSectionOf(part, facts, report));
   const { checks, failures = [] } = report;
@@ -61,8 +61,8 @@ export class SavedPages {
     this.#lastReport = report;
     const sections = savedSectionsOf(this.#part, this.#isCompared, facts, report);
     for (const [page, section] of sections) await this.#update(page, (text) => withSection(text, section));
-    // A run with no checks and no failures writes no section to gate.md. Remove any failure that an earlier run
-    // recorded in that file, because nothing would overwrite it.
+    // gate.md lists each benchmark's pass/fail results. A run with no checks and no failures writes nothing to that
+    // file, so a failure that an earlier run recorded there must be removed explicitly.
     if (isFinal && !sections.has('gate'))
       await this.#update('gate', (text) => withoutFailuresSection(text, this.#part));
   }

@@ -46,7 +46,9 @@ interface CommandFigures {
   /** Where the groups have their offsets. */
   readonly store: 'ZooKeeper' | 'Kafka' | 'both';
   readonly ms: Sides<number>;
-  /** The command's peak resident memory in MB, over all rounds. Only the working tree's build is counted. */
+  /**
+   * The command's peak resident memory in MB over all rounds, for the working tree's build (not the baseline commit's).
+   */
   readonly mb: number;
 }
 

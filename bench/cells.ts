@@ -13,7 +13,11 @@ export const PARTITIONS = 12;
 export interface Cell {
   /** The name that --cells takes and the tables show. */
   readonly name: string;
-  /** throughput/markdown.ts describes each kind of workload except 'work', which threads/markdown.ts describes. */
+  /**
+   * What the workload tests. Clients read a filled topic with normal batches ('backlog'), two-message batches ('tiny'),
+   * headers ('headers'), 1 MB messages ('large') or keyed messages ('keys'). The other kinds measure live traffic
+   * ('live'), seeks ('seeks'), module load time ('require') and CPU-heavy handlers ('work').
+   */
   readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require' | 'work';
   readonly kafka: KafkaVersion;
   readonly sizeBytes: number;
@@ -24,7 +28,7 @@ export interface Cell {
   readonly messages: number;
   /** Messages per second that the producer writes. Only set in cells with live traffic. */
   readonly perSecond?: number;
-  /** The number of live messages that are sent before the measurement starts. Default: WARM_UP in liveTraffic.ts. */
+  /** The number of warm-up messages that are sent before live traffic is measured. Default: `WARM_UP.messages`. */
   readonly warmUpMessages?: number;
   /**
    * The simulated CPU work per message in a cell of the kind 'work', as a number of xorshift steps. If unset, the
@@ -71,10 +75,13 @@ function live(partitions: number, perSecond: number, seconds: number): Cell {
   });
 }
 
-/** All cells. Each backlog is so large that the fastest client needs about a second to read it. */
+/**
+ * All cells. In those that read a backlog, the message count is chosen so that the fastest client needs about a second.
+ */
 export const CELLS: readonly Cell[] = [
-  // The cells with live traffic run first, because the other cells write gigabytes that the OS then flushes to disk.
-  // Each live cell lasts a multiple of the 5 s commit interval, so that each run includes the same number of commits.
+  // The cells with live traffic run first, so that they are not disturbed while the OS flushes the gigabytes that the
+  // other cells write. Each live cell lasts a multiple of the 5 s commit interval, so that each run includes the same
+  // number of commits.
   ...[12, 500].flatMap((partitions) => [live(partitions, 2000, 5), live(partitions, 100, 10)]),
   cell('require', 1),
   ...byCodec('tiny', { kind: 'tiny' }, [2000, 400, 800, 800, 500]),

@@ -38,11 +38,11 @@ interface Traits extends Manner {
 export interface Client extends Traits {
   readonly name: ClientName;
   /**
-   * The folder with the client's compiled program. Default: CLIENTS_FOLDER, whose programs load the package as built
-   * from the working tree.
+   * The folder with the client's compiled program. Set it to measure another build of this package. Default:
+   * CLIENTS_FOLDER, which is built from the working tree.
    */
   readonly folder?: string;
-  /** The maximum number of rounds in which this client runs. Default: no limit. */
+  /** A benchmark runs each client once per round. This client skips the rounds after `maxRounds`. Default: no limit. */
   readonly maxRounds?: number;
 }
 
@@ -135,7 +135,10 @@ const WORK_CLIENTS = {
   'work-scala-2': { ...WORK, title: 'Scala connector, two threads', program: 'scala' },
 } satisfies Record<string, Traits>;
 
-/** The other Node clients with tuned settings. The "peers" benchmark finds the fastest settings each time it runs. */
+/**
+ * Third-party Node clients with tuned settings. The settings are not listed here, because the "peers" benchmark
+ * searches for the fastest ones each time it runs.
+ */
 const TUNED_CLIENTS = {
   'confluent-tuned': { ...CLIENTS.confluent, title: `${CLIENTS.confluent.title}, tuned` },
   'platformatic-tuned': { ...CLIENTS.platformatic, title: `${CLIENTS.platformatic.title}, tuned` },

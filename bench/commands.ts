@@ -5,7 +5,7 @@ import { CLIENTS_FOLDER } from './build';
 
 export type Command = [command: string, args: string[]];
 
-/** The command that runs a file of clients/. */
+/** Returns the command that runs `program`, a compiled script from bench/clients/, with `job` as its JSON argument. */
 export function nodeCommand(
   program: string,
   job: object,
@@ -15,7 +15,7 @@ export function nodeCommand(
   return [node, [path.join(folder, `${program}.js`), JSON.stringify(job)]];
 }
 
-/** The command that runs a class of java/. */
+/** Returns the command that runs `mainClass`, one of the Java programs in bench/java/. */
 export function javaCommand(
   classpath: string,
   mainClass: string,

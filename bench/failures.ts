@@ -3,8 +3,8 @@ import { isRed } from './figures';
 import type { CellResult } from './results';
 
 /**
- * Returns one line for `Report.failures` that names `subject` and says why its first failed run failed. Returns an
- * empty list if no run failed.
+ * Returns a list with one line for `Report.failures`, which names `subject` and gives the error of the first failed run
+ * in `runs`. The list is empty if no run failed.
  */
 export function failuresOf(subject: string, runs: readonly object[]): string[] {
   const failed = runs.filter(isRed);

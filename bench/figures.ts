@@ -74,7 +74,9 @@ export interface Contents {
   readonly checksum: number;
 }
 
-/** Returns what is wrong with the messages that a client read, or null. */
+/**
+ * Compares the messages that a client read with those written to the topic. Describes the mismatch, or returns null.
+ */
 export function faultOf(read: Contents, loaded: Contents): string | null {
   if (read.messages !== loaded.messages) return `read ${read.messages} of ${loaded.messages} messages`;
   if (read.checksum !== loaded.checksum) return `the checksum of its ${read.messages} messages is wrong`;

@@ -14,16 +14,16 @@ export const RESULTS = path.join(__dirname, 'results');
 /** The functions with which a benchmark, such as `throughput`, stores and publishes its results. */
 export interface Frame {
   /**
-   * Adds the date, commit and machine details to the figures, and writes the result to build/, so that a later failure
-   * cannot lose the measurements.
+   * Adds the date, commit and machine details to `figures`, and returns the result. Also writes it to build/ as JSON,
+   * so that the measurements survive a later failure.
    */
   readonly keep: <T extends object>(figures: T) => Promise<T & RunFacts>;
   /**
-   * Prints the report, unless `isFinal` is false. If the option `isSaved` is set, also updates the Markdown reports in
+   * Prints the report, unless `isFinal` is false. In a full run or with --save, also updates the Markdown reports in
    * results/.
    */
   readonly publish: (facts: RunFacts, report: Report, isFinal?: boolean) => Promise<void>;
-  /** Records the error that ended the benchmark in the Markdown reports in results/, if `isSaved` is set. */
+  /** In a full run or with --save, records the error that ended the benchmark in the Markdown reports in results/. */
   readonly publishError: (error: unknown) => Promise<void>;
 }
 

@@ -17,8 +17,9 @@ export const WARM_UP = { messages: 15_000, perSecond: 2000 } as const;
 const PAUSE_MS = 300;
 
 /**
- * Warms up a client that has just been started, and then writes the messages that are measured. Returns null if the
- * cell has no live traffic.
+ * Writes warm-up messages for a client that has just been started, and then the messages to be measured. Returns the
+ * count and checksum of the measured messages, and the broker's CPU time while they were written. Returns null if the
+ * workload (cell) has no live traffic.
  */
 export async function writeLiveTraffic(
   { sizeBytes, perSecond, warmUpMessages = WARM_UP.messages }: Cell,

@@ -8,12 +8,12 @@ import type { Contents } from './figures';
 
 const LIMIT_MS = 600_000;
 /**
- * Partitions are added in steps of this size. If more were added at once, waiting for them to be ready could time out.
+ * The maximum number of partitions to add to a topic at once. With more, the wait until they are ready could time out.
  */
 const PARTITION_STEP = 3_000;
 /**
- * This producer `batch.size` limits each batch to two messages. Flushing the producer after every two messages would
- * have the same effect, but would fill the topic much more slowly.
+ * The producer's `batch.size` for workloads with tiny batches. It limits each batch to two messages. Flushing after
+ * every two messages would have the same effect, but would fill the topic much more slowly.
  */
 const TINY_BATCH_BYTES = 310;
 const run = promisify(execFile);
@@ -24,8 +24,8 @@ export interface LoadedTopic extends Contents {
 }
 
 /**
- * Creates the cell's topic and writes its backlog, if it has one. The producer is java/Loader.java, with the Java
- * client of the broker's release.
+ * Creates the topic for a workload (a cell), and fills it if the workload reads a backlog. The messages are written by
+ * java/Loader.java, which uses the Java producer from the same Kafka release as the broker.
  */
 export async function loadTopic(
   cluster: TestCluster,

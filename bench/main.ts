@@ -236,7 +236,7 @@ async function runPart(part: Part, options: BenchOptions): Promise<boolean> {
 }
 
 async function main(): Promise<number> {
-  // Exit explicitly, so that the exit handler also ends the running client.
+  // Call process.exit on a signal, so that the 'exit' handlers run and kill any client process that is still running.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
   try {
     const options = readOptions(process.argv.slice(2));

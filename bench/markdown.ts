@@ -20,7 +20,7 @@ export function factLines({ command, date, commit, tookMinutes, machine }: RunFa
   ];
 }
 
-/** Says whether other processes disturbed the runs. */
+/** Returns a sentence for the report that says how many cores other processes kept busy during the runs in `cells`. */
 export function othersText(cells: readonly CellResult[]): string {
   const runs = cells.flatMap(({ clients }) => clients.flatMap((client) => client.runs));
   const cores = medianOf(runs.flatMap((run) => (isRed(run) ? [] : [run.otherCores])));
@@ -86,7 +86,7 @@ function clientRow(result: ClientResult): string[] {
   ];
 }
 
-/** The median of each percentile over the rounds. */
+/** Takes the percentiles of each benchmark round, and formats their medians as "P50, P99, MAX". */
 function percentilesText(rounds: readonly Percentiles[]): string {
   if (rounds.length === 0) return '';
   const names = ['p50', 'p99', 'max'] as const;
@@ -102,7 +102,7 @@ export function table(headings: readonly string[], rows: readonly (readonly stri
   return [line(headings), line(widths.map((width) => '-'.repeat(width))), ...rows.map(line)];
 }
 
-/** The median, with the lowest and the highest in parentheses. */
+/** Formats a spread as "MEDIAN (MIN to MAX)", or as a single number if all values are equal. */
 export function spreadText({ median, min, max }: Spread): string {
   return min === max ? String(median) : `${Math.round(median)} (${min} to ${max})`;
 }

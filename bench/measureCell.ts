@@ -95,8 +95,8 @@ async function runRounds(
 }
 
 /**
- * Warms up each broker once with live traffic. While a new broker's JIT compiler is busy, the broker delays live
- * messages more than any client does.
+ * Before a broker's first workload with live traffic, runs `client` once to warm the broker up. Otherwise the broker's
+ * JIT compilation would add more latency than any client does.
  */
 export async function warmUpBroker(
   surroundings: Surroundings,
@@ -109,7 +109,10 @@ export async function warmUpBroker(
   await measure(surroundings, { ...cell, ...BROKER_WARM_UP }, client, loaded);
 }
 
-/** Runs a client once. The proxy adds the cell's latency only during the run, so that filling the topic stays fast. */
+/**
+ * Runs a client once. If the workload simulates network latency, the proxy in front of the broker adds that latency
+ * only during the run, so that filling the topic stays fast.
+ */
 export async function measure(
   { cluster, proxy, javaClasspath }: Surroundings,
   cell: Cell,

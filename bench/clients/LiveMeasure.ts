@@ -1,7 +1,10 @@
 import { percentilesOf, type ClientReport, type Job } from './job';
 import { Measure } from './Measure';
 
-/** The byte offset at which a live message's value holds the send time, as a double. Warm-up messages hold 0. */
+/**
+ * In runs with live traffic, each message's value holds its send time as a double at this byte offset. Warm-up messages
+ * have a send time of 0.
+ */
 export const SENT_AT = 24;
 
 /** The wall clock time, exact to a few microseconds and comparable between processes. */

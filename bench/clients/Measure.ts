@@ -34,7 +34,7 @@ export class Measure {
   /** The time at which the measurement started, and the CPU time that the process had used by then. */
   #firstMs = 0;
   #firstCpuMs = 0;
-  /** Ends the profile, if there is one. */
+  /** Stops the CPU profiler and writes `#profileFile`. Does nothing if profiling is off. */
   #endProfile: () => void = () => undefined;
 
   constructor({ messages, profileFile, isLive }: MeasuredJob) {
@@ -43,7 +43,7 @@ export class Measure {
     this.#profileFile = profileFile;
   }
 
-  /** Counts a message and adds it to the checksum. Returns true if it is the last message. */
+  /** Counts a message and adds it to the checksum. Returns true once all expected messages have been counted. */
   add(value: Buffer | null): boolean {
     if (this.messages === 0) this.begin();
     if (value === null) throw new Error('a message without a value');

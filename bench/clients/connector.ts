@@ -37,7 +37,8 @@ const READ: Readonly<Record<Job['delivery'], () => Promise<void>>> = {
   },
   async forEach() {
     const stream = await openStream();
-    // Resolve at the last message. The promise from forEach only resolves on shutdown, which must not be timed.
+    // Resolve at the last message instead of awaiting forEach. forEach only resolves when the connector shuts down, and
+    // the shutdown must not be part of the measured time.
     await new Promise<void>((resolve, reject) => {
       // eslint-disable-next-line @typescript-eslint/require-await -- the cost of an async function is measured
       const work = async ({ value }: Message): Promise<void> => {

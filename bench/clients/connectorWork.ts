@@ -1,6 +1,6 @@
 /**
- * Processes the messages of several streams, either on the event loop or with one worker thread per stream. This is the
- * counterpart of java/ScalaClient.java.
+ * A benchmark client that processes the messages of several streams, either on the event loop or with one worker thread
+ * per stream. java/ScalaClient.java does the same work with Kafka's original Scala connector.
  */
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,7 +28,7 @@ function totalOf(field: keyof typeof TALLY): number {
   return tallies.reduce((sum, tally) => (sum + Atomics.load(tally, TALLY[field])) | 0, 0);
 }
 
-/** Waits until `count` messages are finished, and returns the time and the processor time at that moment. */
+/** Waits until `count` messages have been processed, and then returns the current time and this process's CPU time. */
 async function timesAfter(count: number): Promise<{ ms: number; cpuMs: number }> {
   while (totalOf('messages') < count) await sleep(POLL_MS);
   return { ms: performance.now(), cpuMs: cpuMs() };

@@ -2,12 +2,12 @@ import { subscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
 /**
- * Once a socket has read this many bytes, it must be receiving messages, because all the responses that precede the
- * first fetch add up to fewer bytes.
+ * A socket that has read this many bytes must be receiving Kafka messages, because the responses before the first fetch
+ * (metadata, group join and so on) add up to fewer bytes.
  */
 const FETCHED_BYTES = 256 * 1024;
 
-/** Calls the listener for each socket of this process on which messages begin to arrive. */
+/** Calls `listener` once per socket of this process, when Kafka messages begin to arrive on that socket. */
 export function onFirstResponse(listener: () => void): void {
   subscribe('net.client.socket', (message) => {
     const { socket } = message as { socket: Socket };

@@ -17,13 +17,13 @@ export interface Manner {
     | 'seekToOffset'
     | 'seekToTime';
   readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
-  /** The module that require.ts loads. Default: this package. */
+  /** The module whose load time clients/require.ts measures. Default: this package. */
   readonly module?: string | undefined;
-  /** Settings that override the defaults of another Node client, such as kafkajs. */
+  /** For a third-party Node client, such as kafkajs: the settings that override its defaults. */
   readonly settings?: Settings | undefined;
-  /** The number of streams in connectorWork.ts or the Scala connector. Default: 1. */
+  /** How many message streams connectorWork.ts or java/ScalaClient.java opens for the topic. Default: 1. */
   readonly streams?: number | undefined;
-  /** Whether connectorWork.ts uses `forEachInThread`. */
+  /** Whether connectorWork.ts processes messages in worker threads (`forEachInThread`) instead of on the event loop. */
   readonly isInThreads?: true | undefined;
 }
 
@@ -96,7 +96,7 @@ export function readJob(): Job {
   return JSON.parse(process.argv[2] ?? '{}') as Job;
 }
 
-/** Ends the process even if the client still has open handles. */
+/** Prints the report as JSON, and then exits the process, even if the Kafka client still has open handles. */
 export function reportAndExit(report: ClientReport): void {
   process.stdout.write(`${JSON.stringify(report)}\n`, () => process.exit(0));
 }

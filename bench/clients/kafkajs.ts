@@ -26,8 +26,8 @@ async function main(): Promise<void> {
   }
   let isOver = false;
   await consumer.run({
-    // Turn autoCommit off if an interval is set. Otherwise kafkajs would ignore the interval and commit after each
-    // batch.
+    // If the job sets `autoCommitInterval`, turn autoCommit off and commit in `eachBatch` instead. With autoCommit on,
+    // kafkajs would ignore the interval and commit after each batch.
     ...(autoCommitInterval !== undefined && { autoCommit: false, autoCommitInterval }),
     eachBatch: async (given) => {
       if (isOver) return;

@@ -1,12 +1,12 @@
 /**
- * Reads a topic repeatedly, with metrics collection alternately on and off, and prints the CPU times. Both cases use
- * the same connector. With a separate copy of the code for each case, V8 would optimize the copies so differently that
- * the overhead of metrics would be lost in the difference.
+ * Measures the CPU overhead of metrics. One connector reads a topic repeatedly, with metrics collection switched on and
+ * off at run time, and the CPU times are printed. Two separate builds cannot be compared instead, because V8 would
+ * optimize them so differently that the overhead would be lost in the noise.
  */
 import { Registry } from 'prom-client';
 
-// Import the classes from their own modules. The bundled entry point contains separate copies of the classes, which
-// `addSwitches` would not patch.
+// `addSwitches` below patches several of these classes, so import them from their own modules. The package's bundled
+// entry point contains separate copies, which would stay unpatched.
 import type { KafkaStream } from '../../lib';
 import { Events } from '../../lib/common/events';
 import { HealthCheck } from '../../lib/monitoring/HealthCheck';
@@ -82,8 +82,8 @@ async function main({
   let unscrapedMs = 0;
   for (let round = -WARM_UPS; round < rounds; round += 1) {
     const ns = { on: 0, off: 0 };
-    // Randomize whether "on" or "off" runs first. With a fixed order, garbage collections could keep hitting the same
-    // side.
+    // Randomize whether metrics are on or off first. With a fixed order, garbage collections could always fall into the
+    // same one of the two measurements.
     for (const side of Math.random() < 0.5 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
       isOn = side === 'on';
       const [before, startedMs] = [process.cpuUsage(), performance.now()];

@@ -9,14 +9,20 @@ export interface WorkSettings {
   readonly tally: Int32Array;
 }
 
-/** The indexes of the counters in a tally. `result` is stored so that the compiler cannot optimize the work away. */
+/**
+ * A tally is a shared array in which a message handler records its progress. These are the indexes of its fields.
+ * `result` holds the result of the simulated work, so that the compiler cannot optimize that work away.
+ */
 export const TALLY = { messages: 0, checksum: 1, result: 2 } as const;
 /** The size of a tally's buffer. It is padded so that the counters of two threads never share a CPU cache line. */
 const TALLY_BYTES = 256;
 
 export const newTally = (): Int32Array => new Int32Array(new SharedArrayBuffer(TALLY_BYTES));
 
-/** Returns the message handler, which is the same function on the event loop and in a thread. */
+/**
+ * Returns a message handler that simulates work and updates `tally`. It can run on the event loop or in a worker
+ * thread.
+ */
 export function workOf({ steps, tally }: WorkSettings): (message: Message) => void {
   let [messages, checksum] = [0, 0];
   return ({ value }) => {

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The same fields as ClientReport in clients/job.ts.
+// The results of one run, which are printed as JSON. The field names must match ClientReport in clients/job.ts.
 type report struct {
 	Messages    int     `json:"messages"`
 	Checksum    int32   `json:"checksum"`

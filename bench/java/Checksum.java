@@ -4,7 +4,7 @@
  */
 final class Checksum {
     static final int ID_DIGITS = 10;
-    /** The byte offset of the id in a value, which starts with {"id":" */
+    /** Each message value starts with an id, as in {"id":"0000001234". This is the byte offset of its first digit. */
     private static final int ID_AT = 7;
 
     private int messages;

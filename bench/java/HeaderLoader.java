@@ -1,6 +1,6 @@
 /**
- * Fills a topic like Loader, but adds four typical headers to each message. This is a separate class because it does
- * not compile against Kafka 0.10, which has no headers.
+ * Fills a topic like Loader, but adds four typical headers to each message. This code is kept out of Loader so that
+ * Loader still compiles against Kafka 0.10, which has no headers.
  */
 public class HeaderLoader {
     public static void main(String[] args) throws Exception {

@@ -62,13 +62,13 @@ public class ScalaClient {
         while (FINISHED.sum() < count) Thread.sleep(POLL_MS);
     }
 
-    /** The thread of one stream. */
+    /** A thread that reads and processes the messages of one stream. */
     private static final class Worker extends Thread {
         private final ObjectMapper json = new ObjectMapper();
         private final KafkaStream<byte[], byte[]> stream;
         private final int steps;
         private int sum;
-        /** The result of the work is stored so that the compiler cannot optimize the work away. */
+        /** The result of `compute` or `parse`. It is stored so that the compiler cannot optimize those calls away. */
         private int result;
 
         Worker(KafkaStream<byte[], byte[]> stream, int steps) {

@@ -35,7 +35,7 @@ export class BrokerTraffic implements AsyncDisposable {
     return this.#proxies[0]?.address ?? '';
   }
 
-  /** All connections that this client has opened so far, including closed ones. */
+  /** Returns all connections that were opened with the client id `clientId` so far, including closed ones. */
   connectionsOf(clientId: string): ConnectionTraffic[] {
     return this.#connections.filter((connection) => connection.clientId === clientId);
   }

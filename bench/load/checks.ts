@@ -4,7 +4,7 @@ import { count } from '../markdown';
 import { LOAD_TARGETS, type LoadClient } from './plan';
 import type { FetchRun, LoadFigures } from './results';
 
-/** The median of a figure over the rounds. */
+/** Returns the median of `figure` over the runs in which `client` read a topic with `partitions` partitions. */
 export function figureOf(
   { fetches }: LoadFigures,
   client: LoadClient,

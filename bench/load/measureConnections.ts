@@ -5,8 +5,8 @@ import { LOAD } from './plan';
 import type { ConnectionResult } from './results';
 
 /**
- * Counts the connections that each client opens to two brokers with one partition each: while it joins, in a steady
- * state, and after the second broker has stopped. All clients run at the same time.
+ * Counts the connections that each client opens while it joins its group, in a steady state, and after one broker has
+ * stopped. The cluster has two brokers with one partition each. All clients run at the same time.
  */
 export async function measureConnections(surroundings: LoadSurroundings): Promise<ConnectionResult[]> {
   const { clients, windowMs } = surroundings.plan;

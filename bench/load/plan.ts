@@ -11,17 +11,21 @@ export interface LoadPlan {
   readonly clients: readonly LoadClient[];
   readonly partitionCounts: readonly number[];
   readonly rounds: number;
-  /** The length of one measurement window. */
+  /** How long each measurement of a client's load on the brokers lasts. */
   readonly windowMs: number;
 }
 
 export const LOAD = {
   /**
-   * All clients use this `fetch.max.wait.ms`. 100 ms is the default for ZooKeeper groups. Coordinator groups and the
-   * Java client default to 500 ms, with which an idle consumer would cause less load.
+   * The `fetch.max.wait.ms` for all measured clients. 100 ms is the default for ZooKeeper groups. Coordinator groups
+   * and the Java client default to 500 ms, so with their defaults an idle consumer causes less load than is measured
+   * here.
    */
   fetchWaitMs: 100,
-  /** `metadata.max.age.ms` is shorter than any default, so that a measurement includes several metadata refreshes. */
+  /**
+   * The clients' `metadata.max.age.ms`. It is shorter than their defaults, so that a measurement includes several
+   * metadata refreshes.
+   */
   metadataAgeMs: 3_000,
   messagesPerSecond: 200,
   messageBytes: 100,

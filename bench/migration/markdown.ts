@@ -59,7 +59,7 @@ function rowsOf(groups: MigrationRuns, columns: (rounds: readonly SwitchFigures[
   return STORES.flatMap((store) =>
     DIRECTIONS.map((direction) => {
       const [run, start] = [groups[store], [STORE_TITLES[store], direction]];
-      // Show only the first line of the error. The rest is the members' log.
+      // Show only the first line of the error. The remaining lines are the log output of the group's members.
       if (isRed(run)) return [...start, `**RED: ${run.red.split('\n')[0] ?? ''}**`];
       return [...start, ...columns(run.switches.filter((one) => one.direction === direction))];
     }),
@@ -78,8 +78,8 @@ function figureColumns(rounds: readonly SwitchFigures[]): string[] {
 }
 
 /**
- * Lists the median time spent in each migration phase. If a phase was too short for the observed member to notice, it
- * counts as 0 ms in that round.
+ * Lists the median time that one group member spent in each migration phase. If a phase was too short for that member
+ * to notice, it counts as 0 ms in that round.
  */
 function phaseColumns(rounds: readonly SwitchFigures[]): string[] {
   const phases = new Set(rounds.flatMap(({ phasesMs }) => Object.keys(phasesMs)));

@@ -13,7 +13,7 @@ import type { MigrationRun, MigrationRuns, SwitchFigures } from './results';
 
 const TOPICS = ['bench-migration'];
 const MEMBERS = Array.from({ length: MIGRATION.members }, (_, at) => `member-${at}`);
-/** The report shows how long each migration phase took, as seen by this one member. */
+/** The group member whose view of the migration is used to time each phase. */
 const WITNESS = 'member-0';
 
 const STORE_SETTINGS: Readonly<Record<Store, object>> = {

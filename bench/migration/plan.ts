@@ -10,7 +10,7 @@ export type Store = (typeof STORES)[number];
 
 export const STORE_TITLES: Readonly<Record<Store, string>> = { zookeeper: 'ZooKeeper', kafka: 'Kafka' };
 
-/** The two commands of a round: switch the group to the coordinator, and then back to ZooKeeper. */
+/** Each benchmark round migrates the group twice: to the coordinator ('switch'), and then to ZooKeeper ('back'). */
 export const DIRECTIONS = ['switch', 'back'] as const;
 
 export type Direction = (typeof DIRECTIONS)[number];
@@ -21,7 +21,8 @@ export const MIGRATION = {
   members: 4,
   partitions: 100,
   /**
-   * The partitions are split into `slices` sets. In each interval, the producer writes to the partitions of one set.
+   * The partitions are split into `slices` sets. Every `loadIntervalMs`, the producer writes one message to each
+   * partition of the next set.
    */
   loadIntervalMs: 25,
   slices: 2,

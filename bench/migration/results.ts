@@ -6,7 +6,10 @@ import type { Direction, Store } from './plan';
 /** The figures of one migration of a group, from ZooKeeper to the coordinator or back. */
 export interface SwitchFigures extends GroupSilences {
   readonly direction: Direction;
-  /** The time from the start of the command until it has returned and all partitions deliver again. */
+  /**
+   * The time from calling `switchToCoordinator` or `switchToZookeeper` until the call has returned and all partitions
+   * deliver messages again.
+   */
   readonly tookMs: number;
   /** The time that one sample member spent in each migration phase during this switch. */
   readonly phasesMs: Readonly<Record<string, number>>;

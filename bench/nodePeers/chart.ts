@@ -36,7 +36,7 @@ interface Bar {
   readonly mib: number;
 }
 
-/** Draws a bar chart for each cell, side by side. */
+/** Returns an SVG with one bar chart of the clients' throughput for each workload (cell), side by side. */
 export function chartSvg({ cells, machine }: BenchResults): string {
   const shapes = cells.flatMap((cell, at) => panel(cell, SIZE.margin + at * COLUMN));
   const lines = Math.max(...cells.map((cell) => barsOf(cell).length + 1));

@@ -12,7 +12,10 @@ import { withMaxRounds } from '../throughput/plan';
 import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
 
 export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
-  /** The trial runs that find each client's fastest settings. Each candidate is run once on each workload (cell). */
+  /**
+   * The trial runs that find each client's fastest settings. Each candidate set of settings is tried once on each
+   * workload (cell).
+   */
   readonly sweeps: readonly CellResult[];
 }
 
