@@ -1,4 +1,7 @@
-/* A slow reference decoder that follows Kafka's own schemas, in the notation of spec/fixtures/testing/kafkaSchemas.json. */
+/*
+ * A slow reference decoder for Kafka responses, which the fuzzer compares with the client's decoders. It follows
+ * Kafka's own schemas, which are stored as strings in spec/fixtures/testing/kafkaSchemas.json.
+ */
 import { type SlowReader, Unreadable } from '../../support/records/SlowReader';
 
 export type Value = null | boolean | number | bigint | string | Buffer | readonly Value[] | Fields;
@@ -15,7 +18,10 @@ export function numberOf(value: number | bigint): number {
   return Number.isSafeInteger(Number(value)) ? Number(value) : Math.sign(Number(value)) * Infinity;
 }
 
-/** Returns a decoder for the schema. The decoder skips tagged fields, and throws Unreadable for an invalid message. */
+/**
+ * Returns a decoder for `schema`, in which `{…}` is a structure, `[…]` an array and `<…>` the tagged fields. The
+ * decoder skips tagged fields, and throws `Unreadable` for invalid input.
+ */
 export function decoderOf(schema: string): (reader: SlowReader) => Fields {
   const isFlexible = schema.includes('<');
   let withoutTags = schema;

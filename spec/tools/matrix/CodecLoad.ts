@@ -31,7 +31,8 @@ export class CodecLoad implements Load {
   readonly topic: string;
   readonly partitions: readonly number[];
   /**
-   * The messages in the order of sending. They have no offsets, because Kafka's old Scala producer does not report any.
+   * The messages that the brokers have accepted, in the order in which they were sent. They have no offsets, because
+   * Kafka's old Scala producer does not report any.
    */
   readonly produced: Produced[] = [];
   /** The errors that stopped the producer before `stop` was called. */
@@ -81,7 +82,7 @@ export class CodecLoad implements Load {
     });
   }
 
-  /** Ends the load, and waits for the send in flight, which succeeds only if its partition has a leader. */
+  /** Stops producing, and waits for the send in flight. That send can succeed only if its partition has a leader. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;

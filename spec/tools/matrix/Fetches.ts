@@ -3,8 +3,8 @@ import type { KafkaTap } from '../../support/proxy/KafkaTap';
 import { fetchedSets, type FetchedSet } from './fetchedSets';
 
 /**
- * Records the Fetch version, message format and codec of each message set that a member using this package fetches.
- * Fetches by JVM members are ignored.
+ * Records the Fetch version, message format and codec of each message set that this package's consumers fetch. Fetches
+ * by the JVM consumers in the same group are ignored.
  */
 export class Fetches {
   /** An error message for each response that could not be decoded. */

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 const ROOT = path.resolve(__dirname, '../../..');
 const run = promisify(execFile);
 
-/** Returns the current date, commit and Node version, which are stored with each result. */
+/** Returns the current date, git commit and Node version, which are stored with each compatibility test result. */
 export async function codeState(): Promise<{
   readonly date: string;
   readonly commit: string;

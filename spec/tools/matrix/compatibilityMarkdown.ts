@@ -176,7 +176,7 @@ function groupRows(groups: readonly GroupCell[]): string[][] {
   });
 }
 
-/** Pads columns to their longest text, as Prettier does. */
+/** Formats `rows` as a Markdown table. Each column is padded to the width of its longest cell, as Prettier does. */
 function table(rows: readonly (readonly string[])[]): string {
   const columns = rows[0]?.length ?? 0;
   const widths = Array.from({ length: columns }, (_, column) =>

@@ -10,8 +10,8 @@ export interface FetchedSet {
 }
 
 /**
- * Byte positions in an entry. The length and the magic byte are at the same position in all message formats. In formats
- * 0 and 1, the attributes follow the magic byte.
+ * Byte offsets from the start of a message or record batch. The length and the magic byte are at the same offsets in
+ * all message formats. In formats 0 and 1, the attributes follow the magic byte.
  */
 const LENGTH_AT = 8;
 const CONTENT_AT = 12;
@@ -27,7 +27,7 @@ export function fetchedSets({ responses }: ResponseFields<'Fetch'>): FetchedSet[
   );
 }
 
-/** Returns the entries in the records of one partition, without a truncated entry at the end. */
+/** Lists the messages or batches that were fetched from one partition. If the last one is truncated, it is omitted. */
 function setsIn(topic: string, records: Buffer): FetchedSet[] {
   const sets: FetchedSet[] = [];
   for (let at = 0; at + CONTENT_AT <= records.length;) {

@@ -11,7 +11,10 @@ import type { CellFindings, CodecResult } from './results';
 /** How many examples are listed for each kind of delivery problem, such as missing messages. */
 const NAMED = 5;
 
-/** Returns one line for each kind of flaw that was found, such as "missing: 1 (t/0@5)". */
+/**
+ * Returns one line for each kind of problem that a group test has found, with a count and some examples, such as
+ * "missing: 1 (t/0@5)".
+ */
 export function linesOf({ repeated, errors, ...flaws }: Flaws): string[] {
   const lists = {
     ...flaws,
@@ -23,10 +26,7 @@ export function linesOf({ repeated, errors, ...flaws }: Flaws): string[] {
     .map(([what, found]) => `${what}: ${found.length} (${found.slice(0, NAMED).join(', ')})`);
 }
 
-/**
- * Collects the results of the test of one Kafka release from the group's members, the producers and the recorded
- * fetches.
- */
+/** Collects the message counts, rebalance count and errors after a Kafka release has been tested. */
 export function findingsOf(
   cell: Cell,
 ): Pick<CellFindings, 'codecs' | 'jvmDelivered' | 'rebalances' | 'errors'> {

@@ -5,17 +5,20 @@ export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const;
 
 export type Codec = (typeof CODECS)[number];
 
-/** The Kafka versions that the matrix must cover. */
+/** The Kafka versions that the compatibility tests must cover. */
 export const WANTED_KAFKAS: readonly string[] = [
   ...['0.8.1.1', '0.8.2.2', '0.9.0.1', '0.10.2.2', '0.11.0.3', '1.1.1', '2.8.2', '3.9.1'],
 ];
 
-/** The ZooKeeper versions or series that the matrix must cover. If an entry lists several, one of them is enough. */
+/**
+ * The ZooKeeper versions that the compatibility tests must cover. '3.5' stands for any 3.5.x. If an inner list has
+ * several versions, one of them is enough.
+ */
 export const WANTED_ZOOKEEPERS: readonly (readonly string[])[] = [
   ...[['3.4.6'], ['3.5'], ['3.6', '3.7'], ['3.8'], ['3.9'], ['3.10']],
 ];
 
-/** The first release whose producer supports the codec. */
+/** For each codec, the first Kafka release whose producer supports it. */
 const SINCE: Readonly<Record<Codec, string>> = {
   none: '0.8',
   gzip: '0.8',
@@ -25,20 +28,20 @@ const SINCE: Readonly<Record<Codec, string>> = {
 };
 
 /**
- * Parses the name of a folder of jars into its Kafka and ZooKeeper versions. `zookeeper` is null if the folder uses the
- * ZooKeeper that comes with that Kafka release.
+ * Splits a release name of the form "KAFKA" or "KAFKA-zookeeper-ZOOKEEPER" into its two versions. For the first form,
+ * `zookeeper` is null, which stands for the ZooKeeper that is bundled with that Kafka release.
  */
 export function versionsIn(release: string): { readonly kafka: string; readonly zookeeper: string | null } {
   const [kafka = '', zookeeper = null] = release.split('-zookeeper-');
   return { kafka, zookeeper };
 }
 
-/** The codecs that the producer of this Kafka version supports. */
+/** Returns the codecs that the producer of the given Kafka version supports. */
 export function codecsOf(kafka: string): readonly Codec[] {
   return CODECS.filter((codec) => isSince(kafka, SINCE[codec]));
 }
 
-/** The message format that brokers of this Kafka version store, and return without conversion. */
+/** Returns the message format that brokers of the given Kafka version store, and so can serve without conversion. */
 export function formatOf(kafka: string): 0 | 1 | 2 {
   if (isSince(kafka, '0.11')) return 2;
   return isSince(kafka, '0.10') ? 1 : 0;

@@ -6,12 +6,12 @@ export interface CodecResult {
   readonly produced: number;
   /** The number of produced messages that were delivered at least once. */
   readonly delivered: number;
-  /** The message formats received by the members that use this package. `fetch` lists the Fetch versions they used. */
+  /** The message formats (`format`) and Fetch versions (`fetch`) that this package's consumers saw, comma-separated. */
   readonly format: string;
   readonly fetch: string;
 }
 
-/** The results of one run against one real cluster. */
+/** The results of testing a ZooKeeper group on a real cluster of one Kafka release. */
 export interface MatrixCell {
   /** The name of the release's folder in spec/support/cluster/jars. */
   readonly release: string;
@@ -27,7 +27,7 @@ export interface MatrixCell {
   /** How often the members that use this package have rebalanced, not counting rebalances that changed nothing. */
   readonly rebalances: number;
   readonly date: string;
-  /** The commit of the code, with "+changes" if lib has uncommitted changes. */
+  /** The git commit that was tested, followed by "+changes" if lib/ had uncommitted changes. */
   readonly commit: string;
   readonly node: string;
   /** Everything that went wrong. */
@@ -56,14 +56,18 @@ export interface MatrixResults {
 }
 
 /**
- * Adds the results in `newer`, which replace earlier results for the same Kafka releases. Sorts the list by version.
+ * Returns a copy of `results` with the entries of `newer` added to `cells`, which is sorted by version. A new entry
+ * replaces an earlier one for the same Kafka release.
  */
 export function withCells(results: MatrixResults, newer: readonly MatrixCell[]): MatrixResults {
   const byRelease = new Map([...results.cells, ...newer].map((cell) => [cell.release, cell]));
   return { ...results, cells: [...byRelease.values()].sort(byVersion) };
 }
 
-/** Adds `newer`, which replaces an earlier result for the same release and kind of group. Sorts the list by version. */
+/**
+ * Returns a copy of `results` with `newer` added to `groups`, which is sorted by version. `newer` replaces an earlier
+ * entry for the same Kafka release and kind of group.
+ */
 export function withGroup(results: MatrixResults, newer: GroupCell): MatrixResults {
   const { groups = [] } = results;
   const others = groups.filter(

@@ -15,7 +15,7 @@ const PARTITIONS = 4;
 const CHROOT = '/matrix/cell';
 /**
  * With these broker properties, an unavailable broker delays producers only briefly, an out-of-sync replica never
- * becomes leader, and leaders move only when the matrix stops a broker.
+ * becomes leader, and leaders move only when the test stops a broker.
  */
 const BROKER = {
   'replica.lag.time.max.ms': '3000',

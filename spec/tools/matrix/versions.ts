@@ -19,7 +19,7 @@ export async function jarVersions(
   return { kafka, producer: versionOf(/^kafka-clients-/) || kafka };
 }
 
-/** The version that the running server reports; empty if it reports none. */
+/** Asks a running ZooKeeper server for its version. Returns '' if the server reports none. */
 export async function zookeeperVersion(server: ServerAddress | undefined): Promise<string> {
   if (server === undefined) return '';
   return versionInResponse(await fourLetterWord(server, 'srvr'));

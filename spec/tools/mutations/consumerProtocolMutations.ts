@@ -16,7 +16,7 @@ const fencing = spec('fencing');
 
 const [DRIVER, SESSION] = ['consumer/ConsumerDriver', 'consumer/ConsumerSession'];
 
-/** Faults in the driver for `group.protocol=consumer`. */
+/** Faults in the code for `group.protocol=consumer`, the group protocol of Kafka 4 (KIP-848). */
 export const CONSUMER_PROTOCOL_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'with the consumer protocol, a listener for eager members gets only the partitions that move',

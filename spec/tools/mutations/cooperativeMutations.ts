@@ -13,8 +13,8 @@ const faults = spec('integration/coordinatorGroup/cooperativeFaults.ci');
 const inZookeeper = spec('integration/zookeeperGroup/cooperativeFaults.ci');
 
 /**
- * Faults in cooperative rebalances. More such faults are listed in schedules/command/defects.ts, where they are used to
- * check the randomized tests.
+ * Faults in cooperative rebalances. spec/tools/schedules/command/defects.ts lists more such faults, which the
+ * randomized tests must catch.
  */
 export const COOPERATIVE_MUTATIONS: readonly Mutation[] = [
   {

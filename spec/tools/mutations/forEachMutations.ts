@@ -7,7 +7,7 @@ const inRebalance = (test: string): NamedSpec => ({
   test: `forEach in a rebalance ${test}`,
 });
 
-/** Faults in concurrent processing. */
+/** Faults in a stream's `forEach` method, which processes messages concurrently. */
 export const FOR_EACH_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'forEach commits past unfinished messages',

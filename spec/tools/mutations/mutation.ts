@@ -5,7 +5,7 @@ export interface Edit {
   readonly replace: string;
 }
 
-/** The test that must fail. */
+/** Identifies the test that must fail when a mutation is applied to the code. */
 export interface NamedSpec {
   /** The path of the spec file, relative to spec/. */
   readonly file: string;

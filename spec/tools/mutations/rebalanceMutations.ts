@@ -27,7 +27,7 @@ const inRuns = editIn('group/RebalanceRuns');
 export const NO_STOP = inHandover(STOP, "await step('stop-fetchers', async () => undefined);");
 export const NO_COMMIT = inHandover(COMMIT, "await step('commit', async () => undefined);");
 
-/** Faults in the steps of a rebalance, in the pauses between attempts, and in the shutdown. */
+/** Faults in the steps of a rebalance, in the pauses before a failed rebalance is retried, and in a member's shutdown. */
 export const REBALANCE_MUTATIONS: readonly Mutation[] = [
   {
     fault: 'a rebalance does not stop the fetchers and streams',

@@ -26,7 +26,10 @@ interface Outcome {
   readonly failure: string;
 }
 
-/** Introduces each fault in a copy of the code, and runs the test that should notice it. */
+/**
+ * Applies each mutation to a copy of the code, and runs the test that should catch it. If `wanted` is not empty, only
+ * the mutations whose description contains one of its strings are run. Returns the exit code.
+ */
 async function main(wanted: readonly string[], isVerbose: boolean): Promise<number> {
   const mutations = MUTATIONS.filter(
     ({ fault }) => wanted.length === 0 || wanted.some((text) => fault.includes(text)),
@@ -61,7 +64,7 @@ async function main(wanted: readonly string[], isVerbose: boolean): Promise<numb
   }
 }
 
-/** Distributes the items over the working copies, which run in parallel. Each copy handles one item at a time. */
+/** Calls `work` for each item. The copies of the repository in `copies` work in parallel, each on one item at a time. */
 async function inCopies<T>(
   copies: readonly string[],
   items: Iterable<T>,

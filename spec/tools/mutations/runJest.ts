@@ -22,7 +22,7 @@ interface JestReport {
 
 export interface TestResult {
   readonly status: string;
-  /** The first lines of the first failure, or ''. */
+  /** The first lines of the test's first failure message, or '' if the test did not fail. */
   readonly failure: string;
 }
 

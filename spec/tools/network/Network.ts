@@ -25,7 +25,7 @@ function ip(args: readonly string[], lines: readonly string[] = []): string {
 export class Network {
   readonly #name: string;
 
-  /** @param name - the prefix of the namespaces, unique on this machine */
+  /** @param name - the prefix for the names of the network namespaces. It must be unique on this machine. */
   constructor(name: string) {
     this.#name = name;
   }
@@ -67,13 +67,13 @@ export class Network {
     this.#drop('postrouting', `oifname ${host}`);
   }
 
-  /** Drops the TCP packets between the host and the others, in both directions, as a firewall would. */
+  /** Drops the TCP packets between `host` and the hosts in `others`, in both directions, as a firewall would. */
   separate(host: Host, others: readonly Host[]): void {
     this.#drop('forward', `iifname ${host} oifname { ${others.join()} } meta l4proto tcp`);
     this.#drop('forward', `oifname ${host} iifname { ${others.join()} } meta l4proto tcp`);
   }
 
-  /** Ends all faults, and returns the number of packets that they have dropped. */
+  /** Removes all firewall rules that drop packets, and returns the number of packets that they have dropped. */
   heal(): number {
     const counters = [...this.#nft('list ruleset').matchAll(/counter packets (\d+)/g)];
     this.#nft('flush ruleset');

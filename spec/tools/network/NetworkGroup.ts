@@ -20,8 +20,8 @@ export type Kind = keyof typeof SETTINGS;
  */
 const ASSIGNMENT = [1, 2, 3, 1, 2, 3].map((leader) => [leader, leader === 1 ? 2 : 1]);
 /**
- * The load is 24 messages per second. The producer's timeout is short, so that it soon gives up on an unresponsive
- * leader.
+ * The producer's settings. It writes 24 messages per second. Its timeout is short, so that it soon gives up on an
+ * unresponsive partition leader.
  */
 const LOAD = { pauseMs: 750, attemptMs: 2000 };
 
@@ -32,7 +32,7 @@ export interface Place {
   readonly logs: string;
 }
 
-/** A group under load whose members are processes on the hosts of a network. */
+/** A consumer group whose members each run in a network namespace, while a producer keeps writing to their topic. */
 export class NetworkGroup extends TestGroup<NetworkCluster> {
   readonly processes: NodeMember[] = [];
   readonly #place: Place;

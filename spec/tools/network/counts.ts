@@ -39,8 +39,8 @@ export function countsOf(produced: readonly Produced[], members: readonly Reader
 }
 
 /**
- * Returns, for each partition, the intervals between its deliveries after `fromMs`. The first interval starts at
- * `fromMs`.
+ * Returns one list per partition with the gaps, in milliseconds, between consecutive message deliveries. Only
+ * deliveries since `fromMs` count, and the first gap is measured from `fromMs`.
  */
 export function pausesOf(members: readonly Reader[], fromMs: number): number[][] {
   const later = members.flatMap(({ messages }) => messages).filter(({ timeMs }) => timeMs >= fromMs);

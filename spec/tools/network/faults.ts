@@ -26,11 +26,14 @@ export interface Fault {
    * to a follower.
    */
   readonly server?: 'leader';
-  /** Starts the fault, and rejects if it does not have the expected effect. The caller heals the network afterwards. */
+  /**
+   * Starts the fault, and rejects if it does not have the expected effect. The caller restores the network afterwards.
+   */
   readonly play: (scene: Scene) => Promise<void>;
   /**
-   * Returns this fault's limits on the numbers of lost or repeated messages and the other `Counts`. They override the
-   * defaults in `LIMITS` in play.ts.
+   * Given the measured counts (lost messages, repeated messages and so on), returns the highest values that are
+   * acceptable for this fault. By default, no lost, wrong, unexpectedly repeated or concurrently read message is
+   * allowed.
    */
   readonly limits?: (counts: Counts) => Partial<Counts>;
 }
@@ -87,8 +90,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       await untilTakenOver(scene);
     },
   },
-  // The isolated member can still fetch. It must notice by itself that its session has timed out, or it would keep
-  // reading alongside the new owner of its partitions.
+  // member1 loses ZooKeeper and the group coordinator (broker 3), but can still fetch from the other brokers. It must
+  // notice by itself that its session has timed out, or it would keep reading alongside the new owner of its
+  // partitions.
   'member-isolated': {
     kinds: OF_BOTH,
     async play(scene) {
@@ -105,9 +109,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'coordinator-deposed': {
     kinds: ['coordinator'],
-    // Two members may read the same partition for the few seconds that it takes to find the new coordinator, so up to
-    // 199 repeats are allowed. That still catches an old owner that never stops reading, because each partition gets
-    // 240 messages during the 60 s delay below.
+    // Two members may read the same partition for the few seconds that they need to find the new coordinator, so up to
+    // 199 repeated messages are allowed. The test still fails if a partition's previous owner never stops reading,
+    // because each partition gets 240 messages during the 60 s delay below.
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);
@@ -175,8 +179,8 @@ async function untilTakenOver(scene: Scene): Promise<void> {
 }
 
 /**
- * Returns a client that looks up a group's coordinator and offsets. It asks only broker 1, the controller, because the
- * old coordinator still claims that role while it is isolated.
+ * Returns a client that looks up a group's coordinator and offsets. It asks only broker 1, the controller, because
+ * broker 3 still claims to be the coordinator while it is cut off from ZooKeeper.
  */
 const offsetsOf = ({ cluster, name }: NetworkGroup): GroupOffsets =>
   new GroupOffsets(cluster.brokers.slice(0, 1), name);

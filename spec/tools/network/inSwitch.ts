@@ -1,6 +1,6 @@
 /**
- * Runs the test of each named network fault. run.ts starts this program in the network namespace of the virtual switch,
- * from which all hosts can be reached. Arguments: DIRECTORY FAULT...
+ * Tests each network fault that is named on the command line: `inSwitch.ts DATA_DIRECTORY FAULT...`. run.ts starts this
+ * program in the network namespace that holds the bridge between all test hosts, so that it can reach each of them.
  */
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,7 +15,10 @@ const [directory = '', ...names] = process.argv.slice(2);
 const run = path.basename(directory);
 const network = new Network(run);
 
-/** Tests a fault on a new cluster, so that the servers' roles are known and a failed test cannot affect later tests. */
+/**
+ * Tests a fault on a new cluster. That way, it is known which brokers are the controller and the group coordinator, and
+ * a failed test cannot affect later tests.
+ */
 async function playOnNewCluster(name: string, logs: string): Promise<string[]> {
   await mkdir(logs, { recursive: true });
   await using cluster = new NetworkCluster(network, directory);

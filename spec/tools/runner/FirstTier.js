@@ -3,9 +3,9 @@ const path = require('node:path');
 const { default: Sequencer } = require('@jest/test-sequencer');
 
 /**
- * A jest sequencer that leaves out the specs meant for `npm run test:ci` and `npm run test:all`, unless a path argument
- * selects them. `testMatch` could not do this, because only a sequencer sees the path arguments, including those typed
- * in watch mode. This file is JavaScript, because jest does not compile sequencers.
+ * A jest sequencer that skips the specs meant for `npm run test:ci` and `npm run test:all`, unless the user selects
+ * them by path. Jest's `testMatch` option cannot do this, because only a sequencer sees the paths given on the command
+ * line or typed in watch mode. This file is JavaScript, because jest does not compile sequencers.
  */
 module.exports = class FirstTier extends Sequencer {
   #config;

@@ -12,8 +12,8 @@ export interface Step {
   /** The spec files and tool folders that the step runs, relative to the repository root. */
   readonly sources: readonly string[];
   /**
-   * The hash of the code that the step depends on. Only `npm run test:all` sets it. A stored result is valid only if it
-   * was recorded with the same hash.
+   * The hash of the code that the step depends on. A stored result of the step is valid only if it was recorded with
+   * the same hash. Only `npm run test:all` sets this field.
    */
   readonly code?: string | undefined;
 }
@@ -24,7 +24,10 @@ type Result = Figures & Pick<Step, 'name' | 'code'>;
 
 const NOT_RUN: Figures = { passed: 0, failed: 0, skipped: 1, ms: 0 };
 
-/** A results file, which gets a line whenever a step ends. If a step has several lines, the last one counts. */
+/**
+ * A file of test results. One line of JSON is appended whenever a step (a spec file or a command) ends. If a step has
+ * several lines, the last one counts.
+ */
 export class Results {
   readonly file: string;
 
@@ -66,7 +69,8 @@ export class Results {
   }
 
   /**
-   * Returns the results as a Markdown table, followed by the failed steps, including those that passed in a later run.
+   * Returns the results as a Markdown table, followed by the name of each step that has failed, even if it passed when
+   * it was run again.
    */
   table(steps: readonly Step[]): string {
     const rows = [...new Set(steps.map(({ part }) => part))].map((part) => {

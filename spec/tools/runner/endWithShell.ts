@@ -1,7 +1,7 @@
 /**
- * Sends SIGTERM to this process when its parent shell has exited. npm scripts import this file before their program,
- * because npm forwards SIGTERM only to the shell that runs the script, and some shells, such as Debian's, then exit and
- * leave the program running. Starting the script with "exec" would also solve this, but Windows has no such command.
+ * Sends SIGTERM to this process when its parent shell has exited. The npm scripts preload this file, because npm
+ * forwards SIGTERM only to the shell that runs a script. Some shells, such as Debian's, then exit and leave their child
+ * process running. Starting each script with "exec" would also solve this, but Windows has no such command.
  */
 const POLL_MS = 200;
 

@@ -10,7 +10,7 @@ import { stopWatching, watch } from './watchdog';
 /** How long sockets, servers, timers and child processes may stay open after the last test of a file. */
 const CLOSE_LIMIT_MS = 30_000;
 const POLL_MS = 10;
-/** The watchdog kills a spec file that shows no progress for the test timeout plus this margin. */
+/** A spec file counts as hung, and its process is killed, after no progress for the test timeout plus this margin. */
 const HANG_MARGIN_MS = 2 * CLOSE_LIMIT_MS;
 
 /**
@@ -23,8 +23,8 @@ export default class SpecEnvironment extends TestEnvironment {
   readonly #openBefore: readonly string[];
   readonly #file: string;
   /**
-   * The longest test timeout seen so far in the spec file. The watchdog waits at least this long for progress, because
-   * a test with this timeout may still be running alongside the current one.
+   * The longest test timeout seen so far in the spec file. Tests may run concurrently, so the file counts as hung only
+   * after it has made no progress for at least this long.
    */
   #limitMs = 0;
   #hasFailed = false;
@@ -35,8 +35,8 @@ export default class SpecEnvironment extends TestEnvironment {
   };
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
-    // Set the variables before `super` copies `process.env`: specs see that copy, and their child processes inherit the
-    // original.
+    // Set the configured environment variables before `super` copies `process.env`, so that both objects get them.
+    // Specs see the copy, and their child processes inherit the original.
     Object.assign(process.env, config.projectConfig.testEnvironmentOptions['env']);
     super(config, context);
     // Work around a bug in swc 1.16, whose output uses the class `_SuppressedError` without defining it. The class is
@@ -67,7 +67,7 @@ export default class SpecEnvironment extends TestEnvironment {
     watch(test ? `${this.#file}, in "${test.name}"` : this.#file, this.#limitMs + HANG_MARGIN_MS);
     if (event.name === 'test_done' && event.test.errors.length > 0) this.#hasFailed = true;
     if (event.name !== 'run_finish') return;
-    // Node emits warnings asynchronously, so wait for any pending warning about an illegal transition.
+    // Node emits warnings asynchronously, so wait for any pending ZKCONSUMER_ILLEGAL_TRANSITION warning.
     await nextTurn();
     state.unhandledErrors.push(...this.#illegalTransitions);
     if (this.#hasFailed) return;

@@ -10,8 +10,8 @@ const on = (clusters, project) => ({
 });
 
 /**
- * The jest configuration for main.ts. It adds a project that repeats specs on real servers, a reporter, and a sequencer
- * that selects the planned files.
+ * The jest configuration of the test runner (main.ts). It extends the root configuration with a project that repeats
+ * specs on real servers, a reporter that records results, and a sequencer that runs only the files the runner selected.
  */
 module.exports = {
   ...base,

@@ -13,7 +13,7 @@ import { belowSpec, idlePatterns, selectCommands, selectRuns } from './select';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const MAX_WORKERS = 12;
-/** The timeout of a command. It is generous, because it is only meant to end a command that hangs. */
+/** The timeout of a command such as the fuzzer or the soak test. It is generous, because it only has to end a hang. */
 const COMMAND_LIMIT_MS = 4 * 3_600_000;
 const RUNS_NO_TESTS = ['listTests', 'collectTests', 'showConfig', 'clearCache'];
 
@@ -29,8 +29,9 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
   // Runs with JVMs or coverage need more CPU time, so they get fewer workers.
   const perCore = runs.some(usesJava) || jest.coverage ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
-  // In watch mode, let jest select the spec files, because a fixed list would miss new files and patterns typed while
-  // watching. With --tier or real servers, the fixed list is needed even in watch mode.
+  // Normally, this runner gives jest a fixed list of spec files. In watch mode, jest selects the files itself, because
+  // a fixed list would miss new files and patterns typed while watching. With --tier or real servers, the list is
+  // needed even in watch mode.
   const isPlanned = !isWatching(options) || tier !== undefined || kinds.includes('real');
   return runProgram(
     process.execPath,
@@ -42,11 +43,11 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
         path.join(isPlanned ? __dirname : ROOT, 'jest.config.js'),
       ],
       ...(jest.runInBand || jest.maxWorkers !== undefined ? [] : [`--maxWorkers=${workers}`]),
-      // This runner drops a leading "spec/" from a pattern, so "spec/fetch" also selects spec/unit/fetch. Jest does not
-      // do that, so pass it the shortened patterns too.
+      // This runner ignores a leading "spec/" in a path pattern, so "spec/fetch" also selects spec/unit/fetch. Jest
+      // does not ignore it, so pass jest each such pattern without the prefix as well.
       ...patterns.map(belowSpec).filter((pattern) => !patterns.includes(pattern)),
       ...jestArgs,
-      // --reporters replaces the configured reporters, so the runner's own must be added again.
+      // Jest's --reporters option replaces the configured reporters, so add reporter.js, which records results, again.
       ...(jest.reporters && isPlanned ? ['--reporters', require.resolve('./reporter.js')] : []),
     ],
     'SIGKILL',

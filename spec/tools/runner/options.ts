@@ -51,8 +51,8 @@ export interface Options extends Readonly<Record<'full' | 'slices' | 'help', boo
 
 export async function readOptions(args: string[]): Promise<Options> {
   const own = parseArgs({ args, options: OWN, strict: false, tokens: true }).tokens.flatMap((token) => {
-    // parseArgs splits jest's "-t=hello" into short options, and so finds the runner's -h in it. To avoid that, an
-    // option counts as the runner's own only if it is at the start of the argument.
+    // parseArgs reads jest's "-t=hello" as a group of short options, one of which is this runner's -h. So treat an
+    // option as the runner's own only if the argument starts with it.
     if (token.kind !== 'option' || !(token.name in OWN) || !args[token.index]?.startsWith(token.rawName))
       return [];
     return token.inlineValue === false ? [token.index, token.index + 1] : [token.index];

@@ -46,7 +46,7 @@ export function specFiles(): string[] {
 }
 
 /**
- * Returns the runs of all tiers. Each spec file runs once, and the files in `REPEATED_SPECS` run a second time on real
+ * Lists every run of every spec file. Each file runs once, and the files in `REPEATED_SPECS` run a second time on real
  * servers.
  */
 export function allRuns(): Run[] {
@@ -72,9 +72,9 @@ export function allRuns(): Run[] {
 }
 
 /**
- * Whether a test tier, such as `ci`, includes this run of a spec file. Normally, each run belongs to exactly one tier.
- * The exception is a spec that imports support/isFull.ts. By default, it tests only a few Kafka releases or clients in
- * its own tier, so the release tier runs it again with all of them.
+ * Whether `tier` includes the given run of a spec file. Normally, each run belongs to exactly one tier. A spec that
+ * imports support/isFull.ts is also in the release tier: it tests only a few Kafka releases or clients in its usual
+ * tier, and all of them in the release tier.
  */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');
@@ -84,8 +84,8 @@ export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
 }
 
 /**
- * Selects the runs that use one of the given kinds of cluster (embedded or real). If a spec file has only one run, that
- * run is always selected.
+ * Filters `runs` by kind of cluster (embedded or real). The filter applies only to spec files that run on both kinds.
+ * The runs of all other files are kept.
  */
 export function onClusters(runs: readonly Run[], kinds: readonly ClusterKind[]): Run[] {
   const hasChoice = (file: string): boolean => runs.filter((run) => run.file === file).length > 1;

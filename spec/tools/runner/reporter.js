@@ -2,8 +2,8 @@ const { appendFileSync, readFileSync } = require('node:fs');
 const path = require('node:path');
 
 /**
- * A jest reporter that appends each spec file's result to the `Results` file as soon as the spec file has ended. This
- * file is JavaScript, because jest does not compile reporters.
+ * A jest reporter that records each spec file's result as soon as that spec has ended. It appends a line of JSON to the
+ * file named by the environment variable `SPEC_RESULTS`. It is JavaScript, because jest does not compile reporters.
  */
 module.exports = class ResultOfEachFile {
   #plan = JSON.parse(readFileSync(process.env.SPEC_PLAN, 'utf8'));

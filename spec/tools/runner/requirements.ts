@@ -16,7 +16,7 @@ export function usesJava({ file, clusters }: Run): boolean {
   return clusters === 'real' || (WITH_JAVA.test(file) && !WITHOUT_JAVA.test(file));
 }
 
-/** What this machine lacks for a run, and how to install it; null if nothing is missing. */
+/** Returns a message that names a missing program that `run` needs and how to install it, or null if none is missing. */
 export function whatLacks(run: Run): string | null {
   if (run.file.startsWith('browser/')) return whatChromiumLacks();
   if (WITH_KCAT.test(run.file) && !isInPath('kcat')) {

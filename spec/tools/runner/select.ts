@@ -14,7 +14,7 @@ const JEST_PATTERN = /^\/|[\\^$|*+?([]/;
 
 export const belowSpec = (pattern: string): string => pattern.replace(/^(\.\/)?spec\//, '');
 
-/** The runs that the options ask for. Jest's own options may narrow them further. */
+/** Returns the spec file runs that the command-line options select. Jest's own options may narrow them further. */
 export function selectRuns({ tier, kinds, patterns, jest }: Options): Run[] {
   const isNamed = (run: Run): boolean => namesRun(patterns, run);
   const runs = allRuns().filter(

@@ -1,7 +1,8 @@
 import { Worker } from 'node:worker_threads';
 
 /**
- * The watchdog's code. It runs in a worker thread, because an endless loop in a test also blocks jest's own timeouts.
+ * The source code of a watchdog that kills this process when a test hangs. It runs in a worker thread, because an
+ * endless loop in a test blocks all timers on the main thread, including jest's own timeouts.
  */
 const PROGRAM = `
   let timer;

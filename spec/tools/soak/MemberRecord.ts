@@ -12,7 +12,7 @@ const LIMIT_BYTES = FETCH_SETTINGS['queued.max.bytes'].default;
  */
 const MAX_GROWTH_BYTES = 2 * LIMIT_BYTES;
 
-/** Collects the samples of one member during a soak run, and checks them at the end. */
+/** Samples one member's memory and resource counts during a soak test, and checks them for leaks at the end. */
 export class MemberRecord {
   readonly #member: MeasuredMember;
   readonly #samples: Figures[] = [];
@@ -49,8 +49,9 @@ export class MemberRecord {
   }
 
   /**
-   * Returns the member's summary and failures. In a run of full length (`isFull`), the member must also have
-   * reconnected `MIN_RECONNECTS` times and have read at least `LARGE.bytes`.
+   * Returns a summary of the member's measurements, and a list of the checks that it has failed. If the soak test ran
+   * for its full length (`isFull`), the member must also have reconnected at least `MIN_RECONNECTS` times, and have
+   * read at least as many bytes as the large test topic holds.
    */
   async result(isFull: boolean): Promise<{ summary: string; failures: string[] }> {
     const { name } = this.#member.plan;

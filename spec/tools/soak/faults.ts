@@ -7,9 +7,9 @@ import { COMPRESSED, LARGE } from './topics';
 
 const OUTAGE_MS = 500;
 /**
- * The soak test cycles through three kinds of fault, one of which expires the members' sessions. Members that read the
- * compressed topic get that fault only once in this many cycles. This saves CPU time, because such a member must
- * decompress 1.2 GB in each new session.
+ * The soak test expires the members' sessions once in each cycle of three faults. For members that read the compressed
+ * topic, it does so only once in this many cycles. That saves CPU time, because such a member must decompress 1.2 GB in
+ * each new session.
  */
 const COSTLY_EXPIRY_EVERY = 4;
 
@@ -39,7 +39,7 @@ async function restartServers(cluster: EmbeddedCluster, cycle: number): Promise<
   await delay(OUTAGE_MS);
   await cluster.startZookeeper();
   for (const id of ids) await cluster.startBroker(id);
-  // Spread the leaders again, or one broker would lead all partitions after the restart.
+  // Spread the partition leaders over the brokers, or one broker would lead all partitions after the restart.
   for (const { name, partitions } of [LARGE, COMPRESSED]) {
     for (let partition = 0; partition < partitions; partition += 1) {
       cluster.moveLeader(name, partition, ids[(partition + cycle) % ids.length] as number);

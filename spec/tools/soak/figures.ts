@@ -9,7 +9,7 @@ export interface Figures {
   readonly resident: number;
   readonly heap: number;
   readonly buffers: number;
-  /** The metric `bytes-queued`. */
+  /** The value of the connector's `bytes-queued` metric. */
   readonly queued: number;
   readonly sockets: number;
   readonly listeners: number;

@@ -1,6 +1,6 @@
 /**
- * A group member that reads a topic again and again. When it reads the line `progress` or `figures` from stdin, it
- * prints a line of JSON.
+ * The program of a soak test member, which reads a topic again and again. It accepts two commands on stdin, and answers
+ * each with a line of JSON: `progress` returns its status, and `figures` its memory and resource counts.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -75,7 +75,7 @@ async function rewind({ topic, partition }: TopicPartition): Promise<void> {
   try {
     await connector.seek({ topic, partition, nextOffset: 0 });
   } catch (error) {
-    // These two errors are expected when a fault has just taken the partition from this member.
+    // NOT_OWNED and SESSION_LOST are expected if an injected fault has just cost this member the partition.
     if (!ConnectorError.is(error) || !['NOT_OWNED', 'SESSION_LOST'].includes(error.code)) throw error;
   }
 }

@@ -9,7 +9,7 @@ import { COMPRESSED, createCompressedTopic } from './topics';
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
 const { partitions: streams, setBytes } = COMPRESSED;
 /**
- * A topic with many partitions. In the `IN_TURNS` cases, a single stream reads this topic for long enough to get
+ * A topic with many partitions. `IN_TURNS`, below, makes a single stream read this topic for long enough to get
  * messages from every partition.
  */
 const WIDE = { name: 'wide', partitions: 100, setBytes: 16_000_000 } as const;

@@ -11,8 +11,8 @@ const ROUNDS_PER_MINUTE = 5;
 const ROUND_MS = 60_000 / ROUNDS_PER_MINUTE;
 
 /**
- * The members to run. Each kind of group has two members that share the large topic, and one that reads the compressed
- * topic with 30 streams.
+ * The members to run: three in ZooKeeper groups and three in coordinator groups. Of each three, two share the 500 MB
+ * topic, and one reads the highly compressed topic with 30 streams.
  */
 const PLANS = (['zookeeper', 'coordinator'] as const).flatMap((membership): MemberPlan[] => {
   const large = {
@@ -41,8 +41,8 @@ const PLANS = (['zookeeper', 'coordinator'] as const).flatMap((membership): Memb
 });
 
 /**
- * Runs the soak test, and returns its failures. Each round causes a fault, lets the members recover, and takes a
- * sample.
+ * Runs the soak test, and returns its failures. Each round causes a fault, lets the members recover, and samples their
+ * memory and resource counts.
  */
 export async function soak(minutes: number): Promise<string[]> {
   console.log('Writing the topics.');

@@ -1,8 +1,8 @@
 import { inMib, MIB, type Figures } from './figures';
 
 /**
- * The share of the samples that is ignored at the start, while the JIT compiler warms up and the heap grows to its
- * working size.
+ * The fraction of a member's samples that is ignored at the start of a soak test, while the JIT compiler warms up and
+ * the heap grows to its working size.
  */
 const WARM_UP = 1 / 6;
 
@@ -26,7 +26,10 @@ export interface Trend {
   readonly text: string;
 }
 
-/** Compares the medians of the first and the last third of the samples after the warm-up. */
+/**
+ * Reports for each measurement, such as heap size, whether it has grown. It drops the warm-up samples, and compares the
+ * median of the first third of the rest with the median of the last third.
+ */
 export function trendsOf(samples: readonly Figures[]): Trend[] {
   const settled = samples.slice(Math.ceil(samples.length * WARM_UP));
   const third = Math.floor(settled.length / 3);
