@@ -16,7 +16,7 @@ export async function modeOf(server: ServerAddress): Promise<string | undefined>
   return /^Mode: (\w+)$/m.exec(await fourLetterWord(server, 'srvr'))?.[1];
 }
 
-/** Resolves when one server leads and all others follow. */
+/** Waits until one ZooKeeper server is the leader and all others are followers, and returns which is which. */
 export function rolesOf({ zookeeperServers }: Pick<TestCluster, 'zookeeperServers'>): Promise<Roles> {
   return waitFor(
     async () => {
@@ -30,8 +30,8 @@ export function rolesOf({ zookeeperServers }: Pick<TestCluster, 'zookeeperServer
 }
 
 /**
- * Returns the numbers (from 1) of the servers to which this ZooKeeper session is connected. A server is listed once for
- * each connection.
+ * Returns the ZooKeeper servers to which the session `sessionId` is connected, as their 1-based positions in
+ * `zookeeperServers`. A server is listed once for each connection.
  */
 export async function serversWith({ zookeeperServers }: TestCluster, sessionId: string): Promise<number[]> {
   const counts = await Promise.all(
@@ -40,14 +40,14 @@ export async function serversWith({ zookeeperServers }: TestCluster, sessionId: 
   return counts.flatMap((count, index) => new Array<number>(count).fill(index + 1));
 }
 
-/** Returns the timeout that ZooKeeper granted to this session. By default, real servers grant at least 6 s. */
+/** Returns the timeout that ZooKeeper granted to `sessionId`. By default, real servers grant at least 6 s. */
 export async function timeoutOf(cluster: TestCluster, sessionId: string): Promise<number> {
   const session = (await cluster.sessions()).find(({ id }) => id === sessionId);
   if (session === undefined) throw new Error(`session ${sessionId} has no connection`);
   return session.timeoutMs;
 }
 
-/** `host:port` of the server with this number. */
+/** Returns the `host:port` of a ZooKeeper server, given its 1-based position in `zookeeperServers`. */
 export function addressOf({ zookeeperServers }: TestCluster, number: number): string {
   const server = zookeeperServers[number - 1];
   if (server === undefined) throw new Error(`unknown ZooKeeper server ${number}`);

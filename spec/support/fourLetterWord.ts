@@ -24,7 +24,7 @@ export async function fourLetterWord(
   return Buffer.concat(chunks).toString();
 }
 
-/** Returns the lines of `cons` that describe this session's connections to the server. */
+/** Sends ZooKeeper's `cons` command to `server`, and returns one output line for each connection of `sessionId`. */
 export async function connectionsOf(
   server: { readonly host: string; readonly port: number },
   sessionId: string,
@@ -34,8 +34,8 @@ export async function connectionsOf(
 }
 
 /**
- * Returns the sorted paths on which the session has a data watch on this server. Child watches are not included,
- * because `wchp` does not list them.
+ * Returns the sorted paths on which the session `sessionId` has a data watch on `server`. Child watches are not
+ * included, because ZooKeeper's `wchp` command does not list them.
  */
 export async function dataWatchesOf(
   server: { readonly host: string; readonly port: number },

@@ -16,7 +16,8 @@ import { reportFailure, runSubject, settled, type Outcomes } from './subject';
 
 /**
  * The maximum decompressed size of a message set. Some corrupted responses contain a valid set that is huge when
- * decompressed. Without this limit, such a set would exceed the spec's limit on the size of a buffer.
+ * decompressed. Decompressing all of it would fail the spec, which limits the size of any buffer that this process
+ * allocates.
  */
 const MAX_INFLATED_BYTES = 1024 * 1024;
 
@@ -49,8 +50,9 @@ const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
 /**
- * The last time at which a connection ended less than `TIMEOUT_MS` after it was opened. That only happens while the
- * proxy that corrupts the responses keeps up with the load, so the client backs off more the longer ago this was.
+ * When a connection last finished its work or failed within `TIMEOUT_MS`. This process connects through a proxy that
+ * corrupts the broker's responses, and connections are only that quick while the proxy keeps up with the load. So the
+ * older this time is, the longer `live` pauses between connections.
  */
 let keptUpAtMs = performance.now();
 
@@ -120,7 +122,7 @@ function open(): Promise<BrokerConnection> {
   return BrokerConnection.connect(broker, { clientId: 'subject', timeoutMs: TIMEOUT_MS, maxFrameBytes });
 }
 
-/** Sends several requests without waiting for the responses in between. */
+/** Sends several requests at once, waits for all of them to settle, and decodes the fetched messages. */
 async function round(connection: BrokerConnection): Promise<void> {
   const call = <T>(request: KafkaRequest<T>): Promise<T | undefined> =>
     settled(request.api.name, TIMEOUT_MS + BUSY_MS, () => connection.request(request), { outcomes });

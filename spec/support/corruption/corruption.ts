@@ -1,6 +1,6 @@
 import { randomOf } from '../randomOf';
 
-/** A server's original response. */
+/** A response as the server sent it, before any corruption. */
 export interface Response {
   /** The response's bytes, including the length prefix. */
   readonly frame: Buffer;
@@ -13,7 +13,7 @@ export interface Response {
   readonly previous: Buffer | null;
 }
 
-/** The replacement for a response. */
+/** What a test proxy sends to the client in place of a server's response. */
 export interface Corrupted {
   readonly bytes: Buffer;
   /**
@@ -29,7 +29,7 @@ export interface Corrupted {
 /** One way to damage a response. */
 export interface Corruption {
   readonly kind: string;
-  /** How often this corruption is used relative to the others: the number of its copies in a `Deck`. Default: 1. */
+  /** How often this corruption is picked relative to the others: 2 means twice as often as 1. Default: 1. */
   readonly weight?: number;
   /** Whether the corrupted response may still look valid, in which case no client could detect the corruption. */
   readonly isPlausible?: boolean;
@@ -88,8 +88,8 @@ export class Deck {
   }
 
   /**
-   * Applies the first corruption in the deck that fits this response. Corruptions that do not fit stay in the deck for
-   * later responses.
+   * Applies the first corruption in the deck that is applicable to `response`, and removes it from the deck.
+   * Corruptions that are not applicable stay in the deck for later responses.
    */
   deal(response: Response): { readonly kind: string; readonly corrupted: Corrupted } | null {
     for (let round = 0; round < 2; round += 1) {
@@ -105,7 +105,7 @@ export class Deck {
   }
 }
 
-/** Returns a changed copy of the frame, and leaves the original intact. */
+/** Copies `frame`, lets `change` modify the copy, and returns the copy. */
 export function changed(frame: Buffer, change: (copy: Buffer) => void): Buffer {
   const copy = Buffer.from(frame);
   change(copy);

@@ -20,8 +20,8 @@ export function clientIdOf(request: Buffer | null): string | null {
 }
 
 /**
- * Changes fields of one partition in a Fetch response, and keeps the layout valid. Returns null for other responses, or
- * if `change` returns null for all partitions.
+ * Re-encodes a Fetch response after overwriting the fields of one random partition with those that `change` returns.
+ * Returns null if the response is not to a Fetch request, or if `change` returns null for all partitions.
  */
 export function withChangedPart(
   { frame, request }: Response,

@@ -20,9 +20,9 @@ const RETRY_MS = 100;
 interface Reader {
   readonly member: LocalMember;
   readonly read: ReadOn;
-  /** The values of the delivered messages by "partition@offset". `deliveredTo` fills this map from `read.messages`. */
+  /** The value of each message that the member has received, by "partition@offset". Updated by `deliveredTo`. */
   readonly delivered: Map<string, string>;
-  /** The partitions that have failed. They deliver nothing until a seek. */
+  /** The partitions for which the connector has emitted `partition:failed`. They deliver nothing until a seek. */
   readonly failed: Set<number>;
 }
 

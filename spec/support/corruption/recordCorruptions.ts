@@ -5,7 +5,7 @@ import { RECORD_CORRUPTIONS } from './responses/corruptions';
 import { changeOne, fixChecksums, MAGIC_AT, MIN_SIZE_BYTES, SIZE_AT } from './responses/entries';
 import { flipBit } from './responses/wrongNumbers';
 
-/** Creates a corruption that changes the records of one partition. The rest of the Fetch response stays valid. */
+/** Creates a corruption that changes the records of one partition in a Fetch response, and leaves the rest valid. */
 function ofRecords(kind: string, change: (records: Buffer, chance: Chance) => Buffer | null): Corruption {
   return {
     kind,

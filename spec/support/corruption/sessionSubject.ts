@@ -15,7 +15,7 @@ export interface SessionSubjectOptions {
   readonly slots: number;
 }
 
-/** Sessions are closed after this time, even if requests are still pending. */
+/** How long this script uses each ZooKeeper session before closing it, even if requests are still pending. */
 const LIFE_MS = 3000;
 const OPEN_MS = 1000;
 /** How long `ZookeeperSession.open` may take to give up after its connection timeout (`OPEN_MS`) has expired. */
@@ -23,9 +23,9 @@ const ABANDON_MS = 500;
 /** How long closing a session may take before it is reported as a failure. */
 const CLOSE_MS = 2000;
 /**
- * The spec fails if the client accepts a longer session timeout than this from a corrupted response, because the client
- * would then not notice a silent server. The limit is sixty times the requested timeout, which is more than any real
- * server grants.
+ * The longest session timeout that the client may accept from a corrupted connect response. With a longer one, the
+ * client would not notice a silent server, so the spec fails. The value is sixty times the timeout that the spec
+ * requests, which is more than any real server grants.
  */
 const MAX_GRANTED_MS = 60_000;
 

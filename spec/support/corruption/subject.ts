@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import { ConnectorError } from '../../../lib';
 import { cpuMs } from '../cpuMs';
 
-/** The measurements that the process under test sends in each report. */
+/** The memory and CPU measurements that a child process under test regularly reports to its parent. */
 export interface Vitals {
   readonly rssBytes: number;
   /** The memory used by the heap and by buffers. */
@@ -130,10 +130,11 @@ function watchTime(): void {
 }
 
 /**
- * Sets up the current process to be controlled by a `SubjectProcess` in its parent. The process reports its
- * measurements, and runs the commands that are named on stdin one after the other. After the command `end`, it exits as
- * soon as nothing keeps it alive. If stdin closes before `end`, it exits immediately. Uncaught errors are not handled,
- * so they end the process.
+ * Lets the parent process control this process through a `SubjectProcess`. Each line on stdin names one of `commands`,
+ * and the commands run one at a time. Their results, and regular memory and CPU measurements, go to stdout.
+ *
+ * After the line `end`, the process exits as soon as nothing keeps it alive. It exits immediately if stdin closes
+ * before `end`, or if an error is not caught.
  */
 export function runSubject(commands: Readonly<Record<string, () => Promise<unknown>>>): void {
   watchSockets();

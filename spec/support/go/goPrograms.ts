@@ -30,7 +30,7 @@ async function program(): Promise<string> {
   return path.join(folder, 'program');
 }
 
-/** Starts a Go client as a member of a coordinator group. Its client id is the name of the library. */
+/** Starts Sarama or franz-go as a member of a group that a Kafka coordinator manages. Its client id is `client`. */
 export async function joinGo(group: TestGroup, client: GoClient, strategy: string): Promise<Member> {
   const { name, topic, bootstrapServers } = group;
   const messages: Delivered[] = [];

@@ -38,7 +38,7 @@ export class AdminGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     return group;
   }
 
-  /** The store to which a group of this kind commits its offsets by default. */
+  /** Where this group commits offsets by default: ZooKeeper if ZooKeeper manages the group, and otherwise Kafka. */
   get store(): OffsetsStorage {
     return this.membership === 'zookeeper' ? 'zookeeper' : 'kafka';
   }
@@ -63,7 +63,7 @@ export class AdminGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     }
   }
 
-  /** Writes a persistent node below the group, and returns its path. */
+  /** Writes `data` to the persistent ZooKeeper node `name` under the group's root node, and returns its full path. */
   async write(name: string, data: string): Promise<string> {
     const path = `${this.paths.root}/${name}`;
     await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
@@ -72,7 +72,7 @@ export class AdminGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     return path;
   }
 
-  /** The stored offset of each partition; -1 where there is none. */
+  /** Returns the offset committed to `store` for each partition, or -1 for a partition that has none. */
   async offsets(store = this.store): Promise<number[]> {
     const { topic, partitions } = this;
     if (store === 'kafka') return Promise.all(partitions.map((n) => this.#inKafka.stored(topic, n)));

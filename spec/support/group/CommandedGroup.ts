@@ -7,11 +7,11 @@ import { MigratingGroup, type MigratingGroupOptions } from './MigratingGroup';
 import type { Cluster, JoinOptions } from './TestGroup';
 
 /**
- * A group for specs of the `zkconsumer` command, whose members have `group.membership=migrating`. It is named `g`,
- * reads the topic `t` on an embedded cluster, and has no background producer.
+ * A consumer group for specs of the `zkconsumer` command. The group is named `g` and reads the topic `t` on an embedded
+ * cluster. Its members have `group.membership=migrating`. No producer runs in the background.
  */
 export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends MigratingGroup<C> {
-  /** Creates the topic with two partitions, and writes three messages to each. */
+  /** Creates a group and its topic `t` with two partitions, and writes three messages to each partition. */
   static override async on<C extends Cluster>(
     cluster: C & EmbeddedCluster,
     { properties }: Pick<MigratingGroupOptions, 'properties'> = {},
@@ -43,7 +43,7 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
       .map(([, { offset, metadata }]) => `${offset} ${metadata ?? ''}`.trim());
   }
 
-  /** Adds this many messages to each partition. */
+  /** Writes `count` messages to each partition of the group's topic. */
   produce(count: number): void {
     const messages = this.partitions.flatMap((partition) =>
       Array.from({ length: count }, () => ({ partition, value: 'x' })),
@@ -87,12 +87,18 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
     return member;
   }
 
-  /** Adds a member with `group.membership=coordinator`, which takes no part in the migration. */
+  /**
+   * Adds a member with `group.membership=coordinator`. Unlike the other members, it does not take part in migrating the
+   * group from ZooKeeper.
+   */
   joinStranger(): Promise<LocalMember> {
     return this.join({ name: 'stranger', properties: { 'group.membership': 'coordinator' } });
   }
 
-  /** Registers a fake member that cannot migrate. It stays in the group until the returned client is closed. */
+  /**
+   * Registers a fake member in ZooKeeper that does not support migration to the coordinator. The member stays in the
+   * group until the returned ZooKeeper client is closed.
+   */
   async registerOldMember(): Promise<ZookeeperAdmin> {
     const zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
     const registration = { version: 1, subscription: { t: 1 }, pattern: 'static', timestamp: '1' };

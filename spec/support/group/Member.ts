@@ -1,10 +1,10 @@
 import { Receiver, type Delivered } from '../checker/deliveries';
 import type { MemberSubscription } from '../members/subscription';
 
-/** Whether ZooKeeper or the coordinator manages a group, as in the setting `group.membership`. */
+/** Whether ZooKeeper or Kafka's group coordinator manages a group, as in the setting `group.membership`. */
 export type GroupKind = 'coordinator' | 'zookeeper';
 
-/** A group member that runs any Kafka client. Disposal stops the member, even if the cluster is gone. */
+/** A group member, implemented by any Kafka client. Disposing of it stops it, even if the cluster is gone. */
 export interface Member extends Receiver, AsyncDisposable {
   readonly messages: readonly (Delivered & { readonly threadId?: string })[];
   /**
@@ -24,9 +24,9 @@ export interface Member extends Receiver, AsyncDisposable {
   stop(): Promise<unknown>;
 }
 
-/** A member's subscription, and what the spec expects from it. */
+/** A member's subscription, plus the details that tell a spec which messages the member should receive. */
 export interface Reading extends MemberSubscription {
-  /** The topics that the filter matches. Default: all topics of the group. */
+  /** The topics that match the subscription's topic filter, if it has one. Default: all topics of the group. */
   readonly matches?: readonly string[];
   /**
    * True for a member that claims partitions but cannot fetch from this cluster's brokers, and so receives no messages.

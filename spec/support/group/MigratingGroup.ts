@@ -19,11 +19,11 @@ export const STORES = {
 const SHORT_SESSION = { 'session.timeout.ms': 6_000, 'heartbeat.interval.ms': 500 };
 
 /**
- * A group for specs of the migration from ZooKeeper to the coordinator. A background producer writes to its topics.
- * Members have `group.membership=migrating`, unless the spec sets another value.
+ * A consumer group for specs of the migration from ZooKeeper to Kafka's group coordinator. A background producer writes
+ * to its topics. Members have `group.membership=migrating`, unless the spec sets another value.
  *
- * Call `untilPhase` whenever the migration enters another phase. That call updates `membership`, from which `settle`,
- * `kill` and `end` know whether ZooKeeper or the coordinator manages the group.
+ * A spec must call `untilPhase` after each change of the migration phase. That call records whether ZooKeeper or the
+ * coordinator now manages the group, which the methods `settle`, `kill` and `end` need to know.
  */
 export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   readonly admin = new GroupAdmin(
@@ -31,7 +31,7 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
     LONG_TIMEOUT,
   );
 
-  /** Creates the topics, and starts a background producer for each. The group has no members yet. */
+  /** Creates a group without members, creates its topics, and starts a background producer for each topic. */
   static override on<C extends Cluster>(
     cluster: C,
     options: MigratingGroupOptions = {},
@@ -66,8 +66,8 @@ export class MigratingGroup<C extends Cluster = Cluster> extends TestGroup<C> {
   }
 
   /**
-   * Waits until `phase` is the latest migration phase that each of these members has reported. If no members are given,
-   * it waits for all migrating members that have not left.
+   * Waits until each of `members` reports `phase` as its current migration phase. If `members` is empty, it waits for
+   * all migrating members that are still in the group.
    */
   async untilPhase(phase: MigrationPhase, ...members: readonly Member[]): Promise<void> {
     const migrating = members.length > 0 ? members : this.present.filter((one) => phasesOf(one).length > 0);

@@ -23,7 +23,7 @@ import { BUSY_MS, waitFor } from '../waitFor';
 import { agreeWith, expectedOwners, isShared, type GroupState, type Strategy } from './assignments';
 import { ownedBy, type GroupKind, type Member, type Reading } from './Member';
 
-/** The timeout of each wait. It is long enough for a busy machine. */
+/** How long `TestGroup.until` waits for a condition. The value is generous enough for a busy machine. */
 const LIMIT_MS = 90_000;
 
 /** What a group needs from a real or embedded cluster. */
@@ -46,10 +46,11 @@ export interface TestGroupOptions {
   readonly membership?: GroupKind;
   /** Default: 'range'. */
   readonly strategy?: Strategy;
-  /** The topics to create. Default: one new topic, whose number of partitions is `partitions`, or 4. */
+  /** The topics to create. Default: one new topic. */
   readonly topics?: Topics;
+  /** The number of partitions of the topic that is created when `topics` is omitted. Default: 4. */
   readonly partitions?: number;
-  /** Whether to start the load right away. The load is a background producer for each topic. */
+  /** Whether to start a background producer for each topic right away. An object also sets the producers' options. */
   readonly load?: boolean | Pick<SteadyLoadOptions, 'pauseMs' | 'attemptMs'>;
   /**
    * An offset to store in ZooKeeper for each partition of the first topic, so that no member has to look up and store a
@@ -84,8 +85,8 @@ export interface Flaws extends Omit<DeliveryReport, 'takenOver'> {
 export const FLAWLESS: Flaws = { missing: [], repeated: [], wrong: [], errors: [] };
 
 /**
- * Delays auto-commits beyond the end of a test. Pass it to `joinProcess`, so that a spec notices if a rebalance or
- * shutdown fails to commit.
+ * A connector setting that delays auto-commits beyond the end of a test. With it in the `properties` of `joinProcess`,
+ * a periodic commit cannot hide that a rebalance or shutdown failed to commit.
  */
 export const NO_AUTO_COMMIT = { 'auto.commit.interval.ms': 600_000 };
 
@@ -107,7 +108,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   /** The members that have not left through `leave` or `kill`. */
   readonly #present = new Set<Member>();
   readonly #excuses: Excuse[] = [];
-  /** The background producer of each topic; null while the load is off. */
+  /** The running background producer of each topic; null before the producers start and while they are stopped. */
   #running: Map<string, SteadyLoad> | null = null;
   /** All background producers, running or stopped, whose messages the group must receive. */
   #loads: Load[] = [];
@@ -126,7 +127,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     this.#options = { topics: { [`shared-${created}`]: options.partitions ?? 4 }, ...options };
   }
 
-  /** Creates the topics. The group has no members yet. */
+  /** Creates a group without members, and creates its topics on `cluster`. */
   static on<C extends Cluster>(cluster: C, options: TestGroupOptions = {}): Promise<TestGroup<C>> {
     return new TestGroup(cluster, options).setUp();
   }
@@ -139,7 +140,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return this;
   }
 
-  /** The first topic. */
+  /** The name of the first topic that was created for this group. */
   get topic(): string {
     return [...this.#topics.keys()][0] ?? '';
   }
@@ -166,7 +167,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return [...this.#present];
   }
 
-  /** The messages that the brokers have accepted so far. */
+  /** The messages that this group's background producers have successfully written so far. */
   get produced(): Produced[] {
     return this.#loads.flatMap(({ produced }) => produced);
   }
@@ -176,12 +177,12 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return (this.#claims ??= new ClaimHistory(this.zookeeperConnect, this.name, () => this.#allPartitions));
   }
 
-  /** The path of the owner node of a partition of the first topic. */
+  /** Returns the ZooKeeper path that holds the owner of `partition` in the group's first topic. */
   owner(partition: number): string {
     return this.paths.owner(this.topic, partition);
   }
 
-  /** The path of the offset node of a partition of the first topic. */
+  /** Returns the ZooKeeper path that holds the committed offset of `partition` in the group's first topic. */
   offset(partition: number): string {
     return this.paths.offset(this.topic, partition);
   }
@@ -209,14 +210,17 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     await this.until('messages in the new partitions', () => load?.countOf([total - 1]) !== 0);
   }
 
-  /** Registers a producer that the spec has started itself, so that the delivery checks expect its messages too. */
+  /**
+   * Registers a producer that the spec has started itself. `flaws` and `end` then expect its messages to arrive, too.
+   */
   addLoad(load: Load): void {
     this.#loads.push(load);
   }
 
   /**
-   * Excludes the messages produced so far from the delivery checks. Specs with `auto.offset.reset=latest` need this,
-   * because their members skip those messages. The background producers are paused while the callback `first` runs.
+   * Stops expecting the members to receive the messages produced so far. Specs with `auto.offset.reset=latest` need
+   * this, because their members skip those messages. The background producers are paused while the callback `first`
+   * runs.
    */
   async countFromNow(first?: () => Promise<void>): Promise<void> {
     await this.#stopLoad();
@@ -290,16 +294,16 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return waitFor(condition, { timeoutMs: LIMIT_MS, description, details });
   }
 
-  /** Resolves when the member owns exactly these partitions of the first topic. */
+  /** Resolves when `member` owns exactly the given `partitions` of the group's first topic. */
   async untilOwned(member: Member, partitions: readonly number[]): Promise<void> {
     const wanted = partitions.map((partition) => `${this.topic}/${partition}`).join(' ');
     await this.until(`${member.consumerId} owns ${wanted}`, () => ownedBy(member).join(' ') === wanted);
   }
 
   /**
-   * Waits until these members (default: all that have not left) own their expected partitions. If the group has
-   * producers, it then waits until each owner has received a new message from each of its partitions, and checks the
-   * assignment again.
+   * Waits until a rebalance is complete and the group is consuming again: each of `members` (default: all current
+   * members) owns its expected partitions. If the group has producers, each member must also receive a new message from
+   * each of its partitions, and still own them afterwards.
    */
   async settle(...members: readonly Member[]): Promise<void> {
     const state = this.#stateOf(members);
@@ -345,7 +349,10 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
 
   // Checking
 
-  /** Allows certain duplicate deliveries: `flaws` and `end` do not report those that `excuse` accounts for. */
+  /**
+   * Registers a function that decides which duplicate deliveries are expected, such as those after a crash. `flaws` and
+   * `end` do not report those duplicates.
+   */
   excuse(excuse: Excuse): void {
     this.#excuses.push(excuse);
   }
@@ -360,7 +367,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
     return ends;
   }
 
-  /** The offsets in ZooKeeper, by "topic/partition". */
+  /** Returns the offsets that the group has committed to ZooKeeper, by "topic/partition". */
   async stored(): Promise<Map<string, number>> {
     await using zookeeper = await ZookeeperAdmin.connect(this.zookeeperConnect);
     const reads = this.#allPartitions.map(async (at) => {
@@ -381,8 +388,9 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   /**
-   * Waits until all messages have arrived, makes all members leave, and returns the result of `flaws`. For a ZooKeeper
-   * group, it also waits until the members' registrations and owner nodes are gone.
+   * Waits until all messages have arrived, and makes all members leave. For a ZooKeeper group, it also waits until
+   * their registrations and owner nodes are gone. Returns any missing, repeated or wrong messages, and the members'
+   * errors.
    */
   async end(ends?: Expectations['ends']): Promise<Flaws> {
     await this.#drain(ends);
@@ -405,7 +413,7 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Ignore errors from stopping the producers and the `ClaimHistory`, because `flaws` and `end` report those.
+    // Ignore errors from stopping the producers and the recording of partition owners: `flaws` and `end` report those.
     await Promise.allSettled([...this.#loads, this.#claims].map(async (one) => one?.[Symbol.asyncDispose]()));
     const ended = await Promise.allSettled(this.members.map(async (one) => one[Symbol.asyncDispose]()));
     for (const cleanUp of this.#cleanUps) await cleanUp();

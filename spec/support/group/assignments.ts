@@ -40,9 +40,11 @@ export function agreeWith(owners: ReadonlyMap<string, string>, { members, strate
 }
 
 /**
- * Whether a coordinator group has shared out its partitions. The exact assignment depends on the leader's client, so
- * this checks only that each partition has one owner. With a single topic, the members' shares must also be even. With
- * several topics, each member must own at least one partition.
+ * Whether the members of a coordinator group have divided all partitions among themselves. The exact assignment depends
+ * on which Kafka client the group leader runs, so only these rules are checked:
+ * - Each partition has exactly one owner.
+ * - With one topic, each member owns at least the average number of partitions, rounded down.
+ * - With several topics, each member owns at least one partition.
  */
 export function isShared(state: GroupState): boolean {
   const all = [...expectedOwners(state).keys()];

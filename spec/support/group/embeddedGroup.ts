@@ -1,4 +1,4 @@
-/** Options and checks for a group on an embedded cluster, whose messages the spec produces itself. */
+/** Helpers for specs that run a consumer group on an embedded cluster, without a background producer. */
 import type { EmbeddedCluster } from '../../../lib/testing';
 import type { LocalMember } from '../members/LocalMember';
 import { waitFor } from '../waitFor';
@@ -28,7 +28,8 @@ export function memberIdsOf({ cluster, name }: EmbeddedGroup): string[] {
 }
 
 /**
- * Waits until the members together have received as many distinct values as `values` has. Only the count is compared.
+ * Waits until `members` together have received at least as many distinct message values as there are in `values`. The
+ * values themselves are not compared.
  */
 export async function untilReceived(
   members: readonly LocalMember[],

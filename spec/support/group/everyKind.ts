@@ -29,12 +29,12 @@ export const SETTINGS = {
 } as const;
 
 /**
- * The name of a member configuration in `SETTINGS`. The first three use a ZooKeeper group with eager rebalancing, and
- * commit offsets to ZooKeeper (`zookeeper`), to Kafka (`kafka`), or to both (`dual`).
+ * The name of a member configuration in `SETTINGS`. The kinds `zookeeper`, `kafka` and `dual` all use a ZooKeeper group
+ * with eager rebalancing. They commit offsets to ZooKeeper, to Kafka, and to both, respectively.
  */
 export type Kind = keyof typeof SETTINGS;
 
-/** All kinds of member. Before Kafka 4, the kind `consumer` falls back to the classic protocol. */
+/** The names of all member configurations. Before Kafka 4, `consumer` falls back to the classic group protocol. */
 export const EVERY_KIND = Object.keys(SETTINGS) as Kind[];
 /** The kinds of member that together cover every way to store offsets. */
 export const EVERY_STORE: readonly Kind[] = ['zookeeper', 'dual', 'kafka', 'coordinator'];
@@ -42,10 +42,10 @@ export const BOTH_MEMBERSHIPS: readonly Kind[] = ['zookeeper', 'coordinator'];
 export const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'dual', 'kafka'];
 export const WITH_OFFSETS_IN_KAFKA: readonly Kind[] = ['dual', 'kafka', 'coordinator'];
 
-/** The values that a member has received, and the errors and position changes that it has reported. */
+/** What a member has seen during a test: message values, errors, and events such as offset resets or log truncation. */
 export interface Outcome {
   readonly values: readonly (string | null)[];
-  /** The errors that ended a loop over a stream. */
+  /** The errors that the member's message streams threw while it was iterating over them. */
   readonly errors: readonly string[];
   readonly outOfRange: readonly { readonly from: number | null; readonly to: number }[];
   readonly truncated: readonly ConnectorEvents['partition:truncated'][];
@@ -68,7 +68,10 @@ export function joinEach(
   return Promise.all(kinds.map((kind) => joinAs(group, kind, name, options)));
 }
 
-/** Starts one member of this kind in the group "NAME-KIND". See `joinEach`. */
+/**
+ * Starts one member with the configuration `SETTINGS[kind]` in the consumer group `${name}-${kind}`. The `group`
+ * argument only supplies the cluster and the topics, and stops the member when it is disposed of.
+ */
 export function joinAs(
   group: TestGroup,
   kind: Kind,
@@ -86,7 +89,7 @@ export function joinAs(
   return group.join({ ...options, properties });
 }
 
-/** Returns the `membership` option for a `TestGroup` whose members are of this kind. */
+/** Returns whether a `TestGroup` with members of the given `kind` starts out in ZooKeeper or with the coordinator. */
 export function membershipOf(kind: Kind): GroupKind {
   return ['zookeeper', 'migrating'].includes(SETTINGS[kind]['group.membership'])
     ? 'zookeeper'
@@ -122,7 +125,7 @@ export function untilPositioned(members: readonly LocalMember[]): Promise<void> 
   return untilEach(members, 'the start position', (member) => member.eventsOf('offset:reset').length > 0);
 }
 
-/** Resolves when each member has received this value, or an error instead. */
+/** Resolves when each member has either received a message with the given `value` or reported an error. */
 export function untilValue(members: readonly LocalMember[], value: string): Promise<void> {
   return untilEach(members, `the message "${value}"`, ({ messages, errors }) => {
     return errors.length > 0 || messages.some((message) => message.value === value);
@@ -130,8 +133,8 @@ export function untilValue(members: readonly LocalMember[], value: string): Prom
 }
 
 /**
- * Waits until each member has received the value `last`, and returns their outcomes by consumer id. Compare the result
- * with that of `alike`.
+ * Waits until each member has received a message with the value `last`, or has reported an error. Returns each member's
+ * `Outcome` (message values, errors and events) by consumer id. `alike` builds the expected result.
  */
 export async function outcomesOf(
   members: readonly LocalMember[],
@@ -142,8 +145,8 @@ export async function outcomesOf(
 }
 
 /**
- * Builds the value that `outcomesOf` should return when every member has this outcome. Omitted fields default to empty
- * lists.
+ * Builds the expected result of `outcomesOf`: the same `outcome` for each member, by consumer id. Fields that `outcome`
+ * omits default to empty lists.
  */
 export function alike(
   members: readonly LocalMember[],

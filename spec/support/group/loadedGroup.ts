@@ -4,8 +4,8 @@ import type { TestGroup } from './TestGroup';
 export type LoadedGroup = TestGroup<BasicCluster>;
 
 /**
- * The options of a coordinator group with a background producer. Its session timeout is the shortest that brokers allow
- * by default.
+ * `TestGroup` options for a coordinator group with a background producer. The members use the shortest session timeout
+ * that brokers allow by default.
  */
 export const LOADED = {
   membership: 'coordinator',

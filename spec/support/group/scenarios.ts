@@ -1,11 +1,11 @@
 /**
- * Scenarios for a group under load. After each step, every member must own its share of the partitions and receive
- * messages.
+ * Sequences in which members join, leave or are killed while producers write to the group's topics. After each step,
+ * every member must own its share of the partitions and receive messages.
  */
 import type { Member } from './Member';
 import type { TestGroup } from './TestGroup';
 
-/** Resolves with a new member of the group. */
+/** A function that starts a new group member and resolves with it. */
 type Join<M = Member> = () => Promise<M>;
 type Killable = Member & { kill(): Promise<void> };
 

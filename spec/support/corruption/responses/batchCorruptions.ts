@@ -14,7 +14,7 @@ import { isBatch, openedPayload, payloadOf } from './entries';
 import { ofEntry } from './entryCorruptions';
 import { putWrongInt32, putWrongInt64, wrongInt32, wrongInt64 } from './wrongNumbers';
 
-/** The position and value of a varint. */
+/** A varint in a batch's uncompressed records: its byte range (`to` is exclusive), value, and integer width. */
 interface Varint {
   readonly from: number;
   readonly to: number;
@@ -112,7 +112,7 @@ function ofNumber(
   );
 }
 
-/** Returns the size to pad a varint to: `payloadBytes`, or the varint's current size if that is larger. */
+/** Returns the larger of `payloadBytes` and the number of bytes that the given varint occupies. */
 function stretched({ from, to }: Varint, payloadBytes: number): number {
   return Math.max(to - from, payloadBytes);
 }

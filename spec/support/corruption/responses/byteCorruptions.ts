@@ -38,10 +38,10 @@ const leftOut: ChangeRecords = (bytes, { chance }) => {
   return replaced(bytes, at, at + chance.between(1, 9), Buffer.alloc(0));
 };
 
-/** Changes that work on any bytes, whatever their format. */
+/** Ways to damage a buffer without knowing its format, such as flipping a bit or inserting random bytes. */
 export const BLIND_CHANGES: readonly ChangeRecords[] = [flipped, set, numbered, cut, putIn, leftOut];
 
-/** Corruptions of the records of one partition; the response around them stays valid. */
+/** Corruptions that treat one partition's records as raw bytes. The rest of the Fetch response stays valid. */
 export const blindRecordCorruptions: readonly RecordCorruption[] = [
   { kind: 'a flipped bit in the records', ofRecords: flipped },
   { kind: 'overwritten bytes in the records', ofRecords: set },

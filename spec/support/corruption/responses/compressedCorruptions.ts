@@ -10,14 +10,14 @@ import { flipBit, wrongInt32 } from './wrongNumbers';
 const XERIAL_HEADER_BYTES = 16;
 const XERIAL_FIRST = 0x82;
 /**
- * The decompressed size of a compression bomb. It is above the fuzzer's size limit for a decompressed message set, and
- * larger than any message set in the responses that the fuzzer starts from.
+ * The size to which a compression bomb (a tiny, highly compressed payload) expands. It exceeds both the decompression
+ * limit that the fuzz specs set and the size of every message set in their uncorrupted responses.
  */
 const BOMB_BYTES = 3_000_000;
 
 /**
- * Caches compression bombs by codec and encoding variant (`style`). A bomb is a small payload that decompresses to
- * `BOMB_BYTES` bytes.
+ * Caches the results of `bomb`, which compresses `BOMB_BYTES` identical bytes. The key is the codec and `style`, a
+ * number that selects one of the codec's encoding variants.
  */
 const BOMBS = new Map<string, Buffer>();
 
@@ -33,7 +33,10 @@ function isCompressed({ codec }: Payload): boolean {
   return codec >= GZIP && codec <= ZSTD;
 }
 
-/** Creates a corruption that damages the compressed bytes of an entry, and updates the entry's size fields. */
+/**
+ * Creates a corruption that damages the compressed payload of one message or record batch, and updates the size fields
+ * of that message or batch to match.
+ */
 function ofCompressed(
   kind: string,
   change: (payload: Payload, context: CorruptionContext) => Buffer | null,

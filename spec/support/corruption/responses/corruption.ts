@@ -23,14 +23,14 @@ export interface RecordCorruption {
   readonly ofRecords: ChangeRecords;
 }
 
-/** A corruption that changes field values before the response is encoded, so that the response can still be parsed. */
+/** A corruption that changes field values of a Fetch response before it is encoded, so it can still be parsed. */
 export interface FieldCorruption {
   readonly kind: string;
   readonly weight?: number;
   readonly ofFields: (response: FetchResponse, context: CorruptionContext) => FetchResponse | null;
 }
 
-/** Damages the bytes of a response. */
+/** A corruption that damages a Fetch response after it has been encoded. */
 export interface ByteCorruption {
   readonly kind: string;
   readonly weight?: number;

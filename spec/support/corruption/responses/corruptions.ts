@@ -18,7 +18,7 @@ const recordCorruptions: readonly RecordCorruption[] = [
 /** All corruptions of the records of one partition. */
 export const RECORD_CORRUPTIONS = [...recordCorruptions, insideCorruption(recordCorruptions)];
 
-/** All corruptions of a response. */
+/** All corruptions of a Fetch response: those of its records, of its other fields, and of its encoded bytes. */
 export const FUZZ_CORRUPTIONS: readonly FuzzCorruption[] = [
   ...RECORD_CORRUPTIONS,
   ...fieldCorruptions,

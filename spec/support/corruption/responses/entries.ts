@@ -9,8 +9,8 @@ export const SIZE_AT = 8;
 export const HEADER_BYTES = 12;
 export const MAGIC_AT = 16;
 /**
- * These two constants give the position of the attributes byte that holds the codec. A message of format 0 or 1 has
- * only one attributes byte. A record batch has two, and the codec is in the second.
+ * The position of the attributes byte that holds the codec: 17 in a message of format 0 or 1, and 22 in a record batch,
+ * where it is the second of two attributes bytes.
  */
 const OLD_ATTRIBUTES_AT = 17;
 const BATCH_ATTRIBUTES_AT = 22;
@@ -18,7 +18,7 @@ export const MIN_SIZE_BYTES = 14;
 const CODEC_BITS = 7;
 const MAX_OPENED_BYTES = 1_000_000;
 
-/** Splits a message set into its complete entries and the bytes that remain after them. */
+/** Splits a message set into its complete entries (messages or record batches) and the bytes left after them. */
 export function entriesIn(records: Buffer): { readonly entries: Buffer[]; readonly rest: Buffer } {
   const entries: Buffer[] = [];
   let at = 0;
@@ -43,17 +43,17 @@ export function codecOf(entry: Buffer): number {
   return entry.readUInt8(attributesAt(entry)) & CODEC_BITS;
 }
 
-/** The position of the key length in format 0 or 1. */
+/** Returns the byte position of the key's length field in a message of format 0 or 1. */
 export function keyLengthAt(entry: Buffer): number {
   return entry.readInt8(MAGIC_AT) === 0 ? 18 : 26;
 }
 
-/** Returns a copy of the entry whose size field matches its actual length. */
+/** Copies a message or record batch, and sets the copy's size field to match its actual length. */
 export function sized(entry: Buffer): Buffer {
   return changed(entry, (copy) => copy.writeInt32BE(copy.length - HEADER_BYTES, SIZE_AT));
 }
 
-/** Recomputes the checksum of each entry of a message set in place. Returns the number of entries. */
+/** Recomputes, in place, the checksum of each message or batch in `records`. Returns how many there are. */
 export function fixChecksums(records: Buffer): number {
   const { entries } = entriesIn(records);
   for (const entry of entries) {
@@ -63,7 +63,7 @@ export function fixChecksums(records: Buffer): number {
   return entries.length;
 }
 
-/** The bytes that may be compressed: the records of a batch, or the value of a message. */
+/** The records of a batch, or the value of a format 0 or 1 message. This is the part that Kafka may compress. */
 export interface Payload {
   readonly codec: number;
   readonly magic: number;
@@ -75,7 +75,10 @@ export interface Payload {
   with(bytes: Buffer, codec?: number): Buffer;
 }
 
-/** Returns the payload of an entry. Returns null for a message whose value is null or whose length fields are wrong. */
+/**
+ * Returns the records of a batch, or the value of a format 0 or 1 message. Returns null for a message whose value is
+ * null or whose length fields are wrong.
+ */
 export function payloadOf(entry: Buffer): Payload | null {
   const codec = codecOf(entry);
   const from = payloadAt(entry);
@@ -115,8 +118,8 @@ export function openedPayload({ codec, magic, bytes }: Payload): Buffer | null {
 }
 
 /**
- * Changes one entry of a message set, and keeps the others. The entries are tried in turn from a random start, until
- * `change` returns a result. Returns null if `change` returns null for every entry.
+ * Returns a copy of a message set in which one entry (a message or batch) is replaced by the result of `change`. The
+ * entries are tried in turn, starting at a random one. Returns null if `change` returns null for all of them.
  */
 export function changeOne(
   records: Buffer,

@@ -25,7 +25,7 @@ export function ofEntry(kind: string, change: ChangeEntry, weight = 1): RecordCo
   };
 }
 
-/** Creates a corruption that reorders, adds or removes entries of a message set. */
+/** Creates a corruption that reorders, adds or removes whole messages or batches in a message set. */
 function ofEntries(
   kind: string,
   change: (entries: Buffer[], at: number, other: Buffer | null) => readonly Buffer[] | null,
@@ -43,7 +43,7 @@ function ofEntries(
   };
 }
 
-/** Corruptions that remove, repeat, reorder, insert or replace whole entries of a message set. */
+/** Corruptions that remove, repeat, reorder, insert or replace whole messages or batches in a message set. */
 export const rowCorruptions: readonly RecordCorruption[] = [
   ofEntries('a missing entry', (entries, at) => entries.toSpliced(at, 1)),
   ofEntries('a repeated entry', (entries, at) => entries.toSpliced(at, 0, ...entries.slice(at, at + 1))),
@@ -62,7 +62,7 @@ export const rowCorruptions: readonly RecordCorruption[] = [
   ),
 ];
 
-/** Corruptions that work on entries of every message format. Most change a header field, such as the size or offset. */
+/** Corruptions of a single message or batch in any format. Most change a header field, such as the size or offset. */
 export const headerCorruptions: readonly RecordCorruption[] = [
   ofEntry('the size of an entry', (entry, { chance }) =>
     changed(entry, (copy) => putWrongInt32(copy, SIZE_AT, chance)),

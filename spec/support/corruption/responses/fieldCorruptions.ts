@@ -3,7 +3,10 @@ import type { AbortedTransaction, FetchResponse, PartitionResponse } from '../..
 import type { FieldCorruption } from './corruption';
 import { wrongInt64 } from './wrongNumbers';
 
-/** Changes a random partition of the response. Returns null if it has no partitions, or if `change` returns null. */
+/**
+ * Returns a copy of `response` with `change` applied to one random partition. Returns null if the response has no
+ * partitions, or if `change` returns null.
+ */
 function ofPartition(
   response: FetchResponse,
   chance: Chance,

@@ -7,7 +7,10 @@ const INT_64 = [0n, 1n, -1n, -2n, 2n ** 31n, 2n ** 32n, MAX_EXACT - 1n, MAX_EXAC
   ...[-MAX_EXACT - 1n, 2n ** 63n - 1n, -(2n ** 63n), -(2n ** 62n)],
 );
 
-/** Returns a wrong int32: either one derived from the right value, or an edge case that may cause an overflow. */
+/**
+ * Returns an int32 to replace the correct value `right`: a variation such as `right + 1`, or an edge case that may
+ * cause an overflow.
+ */
 export function wrongInt32(right: number, chance: Chance): number {
   const near = [
     right + 1,
