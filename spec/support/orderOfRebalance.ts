@@ -19,14 +19,17 @@ export interface Span {
   readonly to: number;
 }
 
-/** Returns the keys sorted by their sequence numbers, for comparison with an expected order. */
+/** Takes a map from names to sequence numbers, and returns the names in the order of their numbers. */
 export function namesInOrder(at: Readonly<Record<string, number>>): string[] {
   return Object.entries(at)
     .sort(([, a], [, b]) => a - b)
     .map(([name]) => name);
 }
 
-/** Finds the first rebalance after which the member owns exactly these partitions. The span covers all its attempts. */
+/**
+ * Finds the first rebalance after which `member` owned exactly `partitions`. Returns its trigger, and the sequence
+ * numbers of the start of its first attempt and the end of its last.
+ */
 export function rebalanceTo(
   member: TracedMember,
   partitions: readonly number[],
@@ -45,7 +48,10 @@ export function rebalanceTo(
   return undefined;
 }
 
-/** Returns the rebalance steps that a member reported within a span, with their sequence numbers. */
+/**
+ * Returns the rebalance steps that `member` reported between the sequence numbers `from` and `to`. `at` is the sequence
+ * number of the step.
+ */
 export function stepsIn(
   member: TracedMember,
   { from, to }: Span,
@@ -84,7 +90,7 @@ export class PartitionTrace {
     this.#offset = group.offset(partition);
   }
 
-  /** The successful write to the offset node. Throws unless there is exactly one. */
+  /** The successful write to the partition's offset node. Throws unless there is exactly one. */
   get commit(): ZookeeperRecord {
     return this.#only(
       'commit',
@@ -96,9 +102,9 @@ export class PartitionTrace {
    * The first request that the member sends to release the partition. This is usually the `exists` check that precedes
    * the deletion of the owner node.
    *
-   * To verify that the member waits for its commit before it releases the partition, check that this request was sent
-   * after the commit's response. Checking the delete would prove nothing: the delete waits for the response to
-   * `exists`, and ZooKeeper answers in order, so the delete always comes after the commit's response.
+   * Use this request to check that the member starts to release only after its commit has been answered. The delete is
+   * useless for that check: it is sent after the response to `exists`, and ZooKeeper answers in order, so it follows
+   * the commit's response even if the member did not wait.
    */
   get releaseBegin(): ZookeeperRecord {
     const first = this.#records.find(

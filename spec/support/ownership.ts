@@ -47,7 +47,10 @@ function javaHash(text: string): number {
   return Buffer.from(text, 'ascii').reduce((hash, code) => (Math.imul(31, hash) + code) | 0, 0);
 }
 
-/** Reads the group's owner nodes, and returns their thread ids by "topic/partition". `topics` defaults to all. */
+/**
+ * Reads from ZooKeeper which thread owns each partition of `topics` (default: all topics of the group). Returns the
+ * thread ids by "topic/partition".
+ */
 export async function ownersOf(
   zookeeper: ZookeeperAdmin,
   group: string,
@@ -107,7 +110,10 @@ export async function untilRanges(
   );
 }
 
-/** Whether a member reports exactly the partitions that these owner nodes assign to it. */
+/**
+ * Whether the partitions and threads that a member reports are exactly its share of `owners`, which maps each
+ * "topic/partition" of the group to a thread id.
+ */
 export function knowsItsOwn(
   { consumerId, owned }: OwningMember,
   owners: ReadonlyMap<string, string>,

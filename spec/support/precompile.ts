@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
  * Fills the compile cache of tsx before the tests of a spec file. Otherwise, the first child processes would each have
  * to compile the library within their startup timeout, and compiling takes minutes on a busy machine.
  *
- * @param modules - paths from the root of the project
+ * @param modules - the modules to compile, as paths relative to the project root
  */
 export function precompile(...modules: readonly string[]): void {
   beforeAll(async () => {

@@ -11,7 +11,7 @@ const DEFAULTS = { 'zookeeper.session.timeout.ms': 10_000, 'rebalance.backoff.ms
  */
 export type TracedMember = LocalMember & { readonly name: string; readonly zookeeper: ZookeeperTap };
 
-/** Creates a traced member, but does not start it. */
+/** Creates a member of `group` whose ZooKeeper requests are recorded by a proxy. Does not start the member. */
 export async function tracedMember(
   group: TestGroup<TestCluster>,
   name: string,
@@ -24,7 +24,7 @@ export async function tracedMember(
   return Object.assign(member, { name, zookeeper });
 }
 
-/** Starts a traced member, and resolves when it has its streams. */
+/** Starts a member whose ZooKeeper requests are recorded by a proxy, and resolves when it has its streams. */
 export async function joinTraced(...args: Parameters<typeof tracedMember>): Promise<TracedMember> {
   return (await tracedMember(...args)).start();
 }

@@ -5,9 +5,10 @@ import java.util.TreeMap;
 import kafka.javaapi.consumer.ConsumerConnector;
 
 /**
- * Prints an "assigned" event before a member starts to fetch. The event lists the partitions of each thread in the
- * group, as this member has computed them. Connectors from 0.9 on pass that assignment to a rebalance listener. This
- * class registers the listener by reflection, so that it also compiles with older connectors, which have no listener.
+ * Prints the assignment that a Scala connector has computed in a rebalance, as an "assigned" event on stdout. The event
+ * maps each "topic/partition" to a thread id. Connectors from Kafka 0.9 on pass the assignment to a rebalance listener
+ * before they start to fetch. This class registers its listener by reflection, so that it also compiles with older
+ * connectors, which have no listener.
  */
 final class AssignmentReport {
   private AssignmentReport() {}

@@ -48,8 +48,8 @@ public final class AssignorOracle {
   }
 
   /**
-   * Connects to ZooKeeper, and returns the client for an AssignmentContext: a ZkClient in Kafka 0.8, or a ZkUtils in
-   * later releases.
+   * Connects to ZooKeeper, and returns the kind of client that AssignmentContext's constructor expects: a ZkClient in
+   * Kafka 0.8, or a ZkUtils in later releases.
    */
   private static Object connect(String connect) throws Exception {
     for (Method method : Class.forName("kafka.utils.ZkUtils").getMethods()) {

@@ -12,12 +12,13 @@ import kafka.consumer.ConsumerConfig;
 import scala.Option;
 
 /**
- * Reports how java.util.Properties and Kafka's Scala ConsumerConfig parse a properties file. In each command on stdin,
- * BYTES is the content of such a file in base64.
+ * Reports how java.util.Properties and Kafka's Scala ConsumerConfig parse a properties file. The program reads two
+ * commands from stdin, in which BYTES is the file's content in base64:
+ * - "load BYTES" prints a line "item NAME VALUE" for each property that java.util.Properties finds.
+ * - "config BYTES" builds a ConsumerConfig, and prints a line "item GETTER VALUE" for each of its values.
  *
- * The response to "load BYTES" has one item "NAME VALUE" per property. The response to "config BYTES" has one item
- * "GETTER VALUE" per value of the resulting ConsumerConfig. If the properties are rejected, the only item is the text
- * of the exception. All fields of an item are in base64. The program exits when stdin ends.
+ * If the file is rejected, a command prints only "item EXCEPTION". All fields after "item" are in base64. The program
+ * exits when stdin ends.
  */
 public final class ConfigOracle {
   private static final Set<Class<?>> VALUE_TYPES = Set.of(int.class, boolean.class, String.class, Option.class);

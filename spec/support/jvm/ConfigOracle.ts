@@ -3,7 +3,10 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** The values that the JVM has read, by name. If the JVM rejects the properties, `refused` holds the exception. */
+/**
+ * The values that the JVM has parsed from a properties file, by name. If the JVM rejects the file, `refused` holds the
+ * text of the exception.
+ */
 export type JvmResponse = ReadonlyMap<string, string> | { readonly refused: string };
 
 /** Parses properties files in a JVM, using java.util.Properties and the Scala ConsumerConfig of a Kafka release. */
@@ -19,12 +22,12 @@ export class ConfigOracle implements AsyncDisposable {
     return new ConfigOracle(await startOracle({ what, mainClass: 'ConfigOracle', release }));
   }
 
-  /** Returns the properties that Java reads from a file with these bytes. */
+  /** Parses `bytes` as a properties file with java.util.Properties, and returns the properties by name. */
   load(bytes: Buffer): Promise<JvmResponse> {
     return this.#ask('load', bytes);
   }
 
-  /** Builds a ConsumerConfig from a file with these bytes, and returns its values by getter name. */
+  /** Parses `bytes` as a properties file, builds a ConsumerConfig from it, and returns its values by getter name. */
   config(bytes: Buffer): Promise<JvmResponse> {
     return this.#ask('config', bytes);
   }

@@ -122,8 +122,9 @@ public final class JavaConsumer {
     }
 
     /**
-     * Commits if the consumer uses cooperative rebalancing. Such a consumer keeps reading during a rebalance, so it may
-     * have read more messages since the auto-commit at the start of the rebalance.
+     * Commits if the consumer uses cooperative rebalancing. KafkaConsumer auto-commits when a rebalance starts, but a
+     * cooperative consumer keeps reading after that, so it may have uncommitted messages when its partitions are
+     * revoked.
      */
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
       if (isCooperative && !closing) consumer.commitSync();

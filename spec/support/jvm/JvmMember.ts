@@ -5,7 +5,7 @@ import { compileJava, kafkaJars } from '../cluster/kafkaJars';
 import type { MemberSubscription } from '../members/subscription';
 import { waitFor, withDeadline } from '../waitFor';
 
-/** The Java classes in this folder that are compiled for a member. */
+/** The Java classes in this folder that make up the program JvmMember.java. They are compiled together. */
 const SOURCES = ['JvmMember', 'AssignmentReport', 'JsonLines', 'OwnerNodes', 'StreamThreads', 'TakenChunks'];
 
 const START_LIMIT_MS = 90_000;
@@ -120,9 +120,10 @@ export class JvmMember implements AsyncDisposable {
   }
 
   /**
-   * The group's assignment as this member has computed it ("topic/partition" to thread id), for the topics that the
-   * member reads. With `range`, the map contains only the member's own partitions. It is null before the first
-   * successful rebalance, and always null with Kafka 0.8, which does not report assignments.
+   * The assignment that this member computed in its last rebalance, as a map from "topic/partition" to thread id. With
+   * `range`, the map contains only the member's own partitions. With `roundrobin`, it contains all partitions of the
+   * topics that the member reads. It is null before the first successful rebalance, and always null with Kafka 0.8,
+   * which does not report assignments.
    */
   get assigned(): ReadonlyMap<string, string> | null {
     return this.#assigned;
@@ -173,7 +174,7 @@ export class JvmMember implements AsyncDisposable {
     return this.#jvm.logTail();
   }
 
-  /** Commits, leaves the group and waits for the end of the JVM. */
+  /** Makes the member commit and leave its group, and waits until the JVM has exited. */
   async stop(): Promise<void> {
     if (this.#jvm.hasExited) return;
     this.resume();

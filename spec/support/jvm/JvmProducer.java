@@ -8,14 +8,17 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * Runs a producer that is controlled by commands on stdin. SENDER is the class OldSender or NewSender.
+ * Runs a Kafka producer that is controlled by commands on stdin.
  * Usage: JvmProducer SENDER PROPERTY=VALUE...
+ * SENDER is "OldSender" for the Scala producer, or "NewSender" for KafkaProducer.
  *
  * "send TOPIC PARTITION COUNT" is followed by COUNT lines with one message each. A message has these tab-separated
  * fields: timestamp, key, value, then a name and a value for each header. Bytes are in base64, and "-" stands for null.
  * The response has one item "OFFSET TIMESTAMP" per message.
  *
- * "fill TOPIC PARTITIONS COUNT VALUE_BYTES KEYS" sends messages that the program generates itself (see Filling.java).
+ * "fill TOPIC PARTITIONS COUNT VALUE_BYTES KEYS" generates COUNT messages, and sends them to the first PARTITIONS
+ * partitions in turn. Each value has VALUE_BYTES bytes. KEYS is the number of different keys, or 0 for null keys.
+ *
  * "begin", "commit" and "abort" control a transaction. When stdin ends, the program exits immediately.
  */
 public final class JvmProducer {

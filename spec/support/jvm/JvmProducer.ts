@@ -49,7 +49,7 @@ export interface Filling {
   readonly count: number;
   /** The exact size of each value, which is JSON-like text. */
   readonly valueBytes: number;
-  /** The number of different keys. Default: null keys. */
+  /** The number of different message keys. By default, all keys are null. */
   readonly keys?: number;
 }
 
@@ -64,8 +64,8 @@ const FIRST_NEW = '0.8.2.2';
  * The default settings of KafkaProducer. The long "linger.ms" makes the producer wait for flush(), so that all messages
  * of one send() go into one batch (up to "batch.size").
  *
- * Kafka 0.8.2 has no flush(). For that release, `newProperties` shortens "linger.ms" to just the time needed to collect
- * those messages.
+ * Kafka 0.8.2 has no flush(), so each send() has to wait out "linger.ms". For that release, `newProperties` lowers the
+ * setting to 300 ms, which is still long enough to fill the batch.
  */
 const NEW_DEFAULTS = {
   acks: 'all',
@@ -149,7 +149,7 @@ export class JvmProducer implements AsyncDisposable {
     await this.#jvm.command(`fill ${topic} ${partitions} ${count} ${valueBytes} ${keys}`, FILL_LIMIT_MS);
   }
 
-  /** Begins a transaction, which includes everything sent until its end. */
+  /** Begins a transaction. It includes all messages that are sent until `commit` or `abort` is called. */
   async begin(): Promise<void> {
     await this.#jvm.command('begin', SEND_LIMIT_MS);
   }

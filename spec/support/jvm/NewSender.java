@@ -101,7 +101,7 @@ final class NewSender implements Sender {
     try {
       call("flush");
     } catch (NoSuchMethodException before09) {
-      // JvmProducer.ts sets a short linger.ms for these releases.
+      // The batch is sent soon anyway, because JvmProducer.ts sets a short linger.ms for releases before 0.9.
     }
   }
 

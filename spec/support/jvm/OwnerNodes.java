@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Polls a group's owner nodes in a separate ZooKeeper session, to find the partitions that one member owns. */
+/**
+ * Finds the partitions that one member of a group owns, by polling the nodes under /consumers/GROUP/owners in a
+ * separate ZooKeeper session.
+ */
 final class OwnerNodes {
   private static final long INTERVAL_MS = 50;
 
@@ -22,7 +25,7 @@ final class OwnerNodes {
     this.consumerId = consumerId;
   }
 
-  /** Prints an "owned" event whenever the member's partitions have changed, until the latch is released. */
+  /** Prints an "owned" event whenever the member's partitions change. Returns when `stopped` is counted down. */
   void report(CountDownLatch stopped) throws Exception {
     ZooKeeper zookeeper = connect();
     String last = "{}";

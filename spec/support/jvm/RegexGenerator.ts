@@ -145,7 +145,7 @@ export class RegexGenerator {
 
   #class(depth: number): string {
     const isNegated = this.#draw.number(4) === 0;
-    // Keep most negated classes simple, because Java releases interpret complex ones differently.
+    // Rarely put a nested class or `&&` into a negated character class: Java releases disagree on what that means.
     const isPlain = isNegated && this.#draw.number(10) > 0;
     const first = this.#draw.one(['', '', '', '', '', ']', '^']);
     const items = this.#repeated(1 + this.#draw.number(3), () => this.#classItem(isPlain ? 0 : depth)).join(

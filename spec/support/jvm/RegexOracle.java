@@ -10,10 +10,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Reports which topic names a regex matches in java.util.regex: RegexOracle TOPIC...
+ * Reports which topic names a regex matches in java.util.regex.
+ * Usage: RegexOracle TOPIC...
  *
- * A command on stdin is a line with a count, followed by that many lines, each with a regex in base64. The response has
- * one item per regex: a 1 or 0 for each topic, "refused" and the reason, or "slow" if matching has timed out.
+ * A command on stdin is a line with a count, followed by that many lines, each with a regex in base64. For each regex,
+ * the program prints "item" and one of these results:
+ * - one digit per TOPIC: 1 if the regex matches it, otherwise 0
+ * - "refused REASON" if Java rejects the regex
+ * - "slow" if matching has timed out
  */
 public final class RegexOracle {
   private static final long LIMIT_MS = 1_000;

@@ -3,7 +3,10 @@ import { startOracle } from './startOracle';
 
 const LIMIT_MS = 90_000;
 
-/** Java's result for a regex: a 1 or 0 for each topic, "refused" and the reason, or "slow" after a timeout. */
+/**
+ * The result of matching one regex against a list of topic names in Java. Normally it has one digit per topic: 1 for a
+ * match, otherwise 0. It is "refused REASON" if Java rejects the regex, and "slow" if matching has timed out.
+ */
 export type JavaVerdict = string;
 
 /** Reports which topic names a regex matches in java.util.regex. */

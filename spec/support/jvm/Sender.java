@@ -5,10 +5,13 @@ import java.util.Properties;
 interface Sender {
   void open(Properties properties) throws Exception;
 
-  /** Waits until the brokers have stored all messages. Returns one result per message, in order. */
+  /** Sends the messages, and waits until the brokers have stored them. Returns one result per message, in order. */
   List<Sent> send(List<Outgoing> messages) throws Exception;
 
-  /** Like send, for many messages whose results are not needed. The source returns null after its last message. */
+  /**
+   * Sends messages until `messages.next()` returns null, and waits until the brokers have stored them.
+   * Use it for large numbers of messages whose offsets are not needed.
+   */
   void sendAll(Source messages) throws Exception;
 
   /** Runs one step of a transaction: "begin", "commit" or "abort". */

@@ -34,7 +34,9 @@ final class StreamThreads {
     throw new IllegalStateException("this connector stores the queues of its streams differently");
   }
 
-  /** The value of the object's field with this type. */
+  /**
+   * Returns the value of the first field of `object` that has the given type, including private and inherited fields.
+   */
   private static Object fieldOf(Object object, Class<?> type) throws IllegalAccessException {
     for (Class<?> at = object.getClass(); at != null; at = at.getSuperclass()) {
       for (Field field : at.getDeclaredFields()) {

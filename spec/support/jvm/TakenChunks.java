@@ -4,7 +4,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import kafka.consumer.ConsumerIterator;
 
-/** Reports when an iterator takes a chunk. The API does not expose chunks, so this class wraps the iterator's queue. */
+/**
+ * Reports when a Scala ConsumerIterator takes the next chunk (the messages fetched from one partition) from its queue.
+ * The connector's API does not expose chunks, so this class wraps the queue in a proxy.
+ */
 final class TakenChunks {
   /** Calls the listener whenever the iterator has taken a chunk from its queue, before it starts to read that chunk. */
   static void listenTo(ConsumerIterator<?, ?> iterator, Callable<?> listener) throws ReflectiveOperationException {

@@ -33,7 +33,7 @@ function hasBlanksAround(given: Properties): boolean {
   return Object.values(given).some((value) => value !== javaTrim(value));
 }
 
-/** Whether a boolean is written with capital letters. */
+/** Whether the value of any boolean setting contains a capital letter, as in "TRUE". */
 function hasCapitalSwitch(given: Properties): boolean {
   return Object.entries(CONFIG_TABLE).some(
     ([name, { type }]) => type === 'boolean' && /[A-Z]/.test(given[name] ?? ''),

@@ -9,9 +9,7 @@ export const REQUIRED: Properties = { 'group.id': 'g', 'zookeeper.connect': 'h1:
 
 const NAMES = Object.keys(CONFIG_GETTERS) as SharedName[];
 
-/**
- * Returns the names of the properties that have this type and that both our connector and the Scala connector support.
- */
+/** Returns the names of the settings of the given `type` that both our connector and the Scala connector support. */
 export function namesOf(type: Setting['type']): SharedName[] {
   return NAMES.filter((name) => CONFIG_TABLE[name].type === type);
 }

@@ -6,7 +6,7 @@ import { compileJava, kafkaJars } from '../cluster/kafkaJars';
 const START_LIMIT_MS = 90_000;
 
 export interface OracleOptions {
-  /** The name by which error messages refer to the program, such as "The regexes of Java". */
+  /** The name by which error messages refer to the Java program, such as "The regexes of Java". */
   readonly what: string;
   /** The name of a Java class in this folder. Its `main` reads commands from stdin, line by line. */
   readonly mainClass: string;

@@ -12,7 +12,10 @@ import { pathWithKdc, whatKerberosLacks } from './kerberosTools';
 
 const REALM = 'EXAMPLE.COM';
 
-/** A shell script that creates the realm and runs the KDC until stdin ends. Then it removes the folder given in $1. */
+/**
+ * A shell script that creates a Kerberos realm and runs its KDC until stdin ends. On exit, it removes the folder given
+ * in $1.
+ */
 const SERVE = `
   trap 'kill $!; wait; rm -rf "$1"' EXIT
   trap exit INT TERM
@@ -91,7 +94,7 @@ export class Kdc {
     return `com.sun.security.auth.module.Krb5LoginModule required ${options};`;
   }
 
-  /** Runs kinit, and returns the path of the ticket cache. */
+  /** Runs kinit for the principal `name`, and returns the path of the resulting ticket cache. */
   async ticketCache(name: string): Promise<string> {
     const cache = this.#pathOf(`${name}.tickets`);
     await this.#run('kinit', '-k', '-t', await this.keytab(name), '-c', cache, name);

@@ -42,14 +42,14 @@ export type LocalMemberOptions<K = Buffer, V = Buffer> = MemberSubscription & {
   readonly sasl?: SaslLogin;
   /** Whether `start` runs a loop over each stream, which collects its messages. Default: true. */
   readonly consume?: boolean;
-  /** Called with each message. The loop over the stream awaits the result before it asks for the next message. */
+  /** Called with each message of a stream. If it returns a promise, the next message is read only after it resolves. */
   readonly handle?: (message: CollectedMessage) => unknown;
 };
 
 export interface CollectedMessage extends TopicPartition {
   /** A sequence number from `nextInOrder`, which orders all messages, events and requests of this process. */
   readonly at: number;
-  /** `performance.now()` when the loop received the message. */
+  /** `performance.now()` when the member read the message from its stream. */
   readonly atMs: number;
   readonly threadId: string;
   readonly offset: number;
@@ -75,7 +75,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   readonly topics: Readonly<Record<string, number>>;
   /** The messages of all streams, in the order of delivery. */
   readonly messages: CollectedMessage[] = [];
-  /** The errors that ended a loop over a stream. */
+  /** The errors thrown by a stream or by the `handle` option. Each one ended the loop that was reading that stream. */
   readonly errors: unknown[] = [];
   readonly events: EmittedEvent[] = [];
   /**
@@ -175,24 +175,24 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     return stream;
   }
 
-  /** Starts a loop that collects the messages of each of these streams. The default is all streams. */
+  /** Starts one loop per stream in `streams` (default: all), which appends the messages it reads to `messages`. */
   consume(streams: readonly KafkaStream<K, V>[] = [...this.streams.values()].flat()): void {
     for (const stream of streams) this.#loops.push(this.#collect(stream));
   }
 
-  /** Returns the payloads of all events with this name so far. */
+  /** Returns the payloads of all events named `event` that the connector has emitted so far. */
   eventsOf<E extends keyof ConnectorEvents>(event: E): ConnectorEvents[E][] {
     return this.events
       .filter((one) => one.event === event)
       .map(({ payload }) => payload as ConnectorEvents[E]);
   }
 
-  /** Returns all events with this name so far, with their times and sequence numbers. */
+  /** Returns all events named `event` that the connector has emitted so far, with their times and sequence numbers. */
   timedEventsOf<E extends keyof ConnectorEvents>(event: E): Extract<EmittedEvent, { event: E }>[] {
     return this.events.filter((one): one is Extract<EmittedEvent, { event: E }> => one.event === event);
   }
 
-  /** Resolves when this many messages have arrived, or more. */
+  /** Resolves when the member has received at least `count` messages. */
   async untilReceived(count: number): Promise<void> {
     await waitFor(() => this.messages.length >= count, {
       timeoutMs: LIMIT_MS,
@@ -201,7 +201,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     });
   }
 
-  /** Shuts the connector down, and waits until all loops have ended. */
+  /** Shuts the connector down, and waits until the loops that read its streams have ended. */
   async stop(): Promise<void> {
     await this.connector.shutdown();
     await Promise.all(this.#loops);
@@ -239,8 +239,9 @@ export function sessionOf(member: Pick<LocalMember, 'eventsOf'>): string {
 }
 
 /**
- * Counts a member's rebalances. `caused` is the number of attempts with any trigger other than the periodic check
- * (`interval`). `changed` is the number of finished rebalances that changed something, whatever their trigger.
+ * Counts a member's rebalances. `caused` is the number of rebalance attempts, not counting those that the connector
+ * starts periodically (trigger `interval`). `changed` is the number of finished rebalances that reported `changed:
+ * true`, whatever their trigger.
  */
 export function rebalancesOf(member: LocalMember): { readonly caused: number; readonly changed: number } {
   return {

@@ -16,7 +16,10 @@ export const SPLIT_ORDERS = {
   topics: { orders: { assignment: [[1], [2]] }, __consumer_offsets: { assignment: [[1]] } },
 };
 
-/** Starts a member of the group `billing` that reads `orders`. Disposing of it heals all network faults first. */
+/**
+ * Starts a member of the group `billing` that reads the topic `orders`. Disposing of the result removes all network
+ * faults from `cluster`, and then shuts the member down.
+ */
 export async function monitoredMember(
   cluster: EmbeddedCluster,
   kind: GroupKind,

@@ -29,13 +29,13 @@ export type NodeMemberOptions = MemberSubscription & {
   readonly properties?: Partial<ConnectorConfig>;
   /** If true, the member uses the connector's own default settings instead of `DEFAULTS` above. */
   readonly hasConnectorDefaults?: boolean;
-  /** The processing time of each message. Default: 0. */
+  /** How long the member waits after each message, to simulate processing. Default: 0. */
   readonly workMs?: number;
-  /** The script that the process runs. Default: memberProcess.ts of this working tree. */
+  /** The script that the member's child process runs. Default: memberProcess.ts in this folder. */
   readonly script?: string;
-  /** The network namespace of the process. */
+  /** The Linux network namespace in which to run the member's child process. */
   readonly namespace?: string;
-  /** A file to which the process writes the connector's log at all levels, its events and its deliveries. */
+  /** A file to which the child process writes the connector's log (all levels), events and delivered offsets. */
   readonly logFile?: string;
 };
 
@@ -48,9 +48,12 @@ export interface NodeMessage {
   readonly offset: number;
   readonly key: string | null;
   readonly value: string | null;
-  /** When the message was delivered, by `Date.now()`. Missing if the child runs version 1.2 or earlier. */
+  /**
+   * `Date.now()` in the child process when the message was delivered. Missing if the child runs version 1.2 or earlier
+   * of this package.
+   */
   readonly timeMs: number;
-  /** When the spec read the child's report of this message, by the spec's `performance.now()`. */
+  /** `performance.now()` in the spec's process when it read this message from the child's stdout. */
   readonly readMs: number;
 }
 
@@ -101,7 +104,7 @@ export class NodeMember implements AsyncDisposable {
     });
   }
 
-  /** Starts the process and does not wait for it. */
+  /** Starts a member in a child process, and returns without waiting for it to join its group. */
   static spawn(options: NodeMemberOptions): NodeMember {
     const {
       zookeeperConnect,
@@ -128,7 +131,7 @@ export class NodeMember implements AsyncDisposable {
     );
   }
 
-  /** Resolves when the member has its streams. */
+  /** Starts a member in a child process, and resolves when the member has its streams. */
   static async start(options: NodeMemberOptions): Promise<NodeMember> {
     const member = NodeMember.spawn(options);
     try {
@@ -158,7 +161,7 @@ export class NodeMember implements AsyncDisposable {
     return this.#process.hasExited;
   }
 
-  /** How the process ended; null while it runs. */
+  /** How the child process ended, such as "exit code 0". Null while it is running. */
   get end(): string | null {
     return this.#process.end;
   }
@@ -176,7 +179,7 @@ export class NodeMember implements AsyncDisposable {
       .map(({ payload }) => payload as ConnectorEvents[E]);
   }
 
-  /** The number of finished rebalances that changed something. */
+  /** The number of `rebalance:finished` events with `changed: true` so far. */
   get rebalances(): number {
     return this.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
   }
@@ -200,8 +203,8 @@ export class NodeMember implements AsyncDisposable {
   }
 
   /**
-   * Kills the process, even if it is suspended. As in a crash, nothing is committed, and the session remains until it
-   * times out.
+   * Kills the process, even if it is suspended. As in a crash, nothing is committed, and the member's session remains
+   * until it times out.
    */
   async kill(): Promise<void> {
     this.#isKilled = true;

@@ -1,4 +1,7 @@
-/** A script for `NodeMember` that blocks the event loop for `workMs` after each message. It runs until it is killed. */
+/**
+ * A group member that `NodeMember` can run as a child process. After each message, it blocks its event loop for the
+ * time given in the option `workMs`. It runs until it is killed.
+ */
 import { ZookeeperConsumerConnector } from '../../../lib';
 import { EVENT_NAMES } from '../../../lib/common/events';
 import { blockEventLoop } from '../blockEventLoop';

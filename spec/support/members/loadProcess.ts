@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ZookeeperConsumerConnector, type ConnectorConfig, type KafkaStream } from '../../../lib';
 
 /**
- * The options of this script, passed as JSON in its first argument. The script reads its first stream slowly, at one
- * message per second, and the other streams at full speed. It stops a few seconds after the fast streams have received
- * `count` messages in total.
+ * The options of this script, passed as JSON in its first argument. The script measures a connector's memory use while
+ * it reads the first stream slowly, at one message per second, and the other streams at full speed. It stops a few
+ * seconds after the fast streams have received `count` messages in total.
  */
 export interface LoadOptions {
   readonly config: ConnectorConfig;
@@ -22,11 +22,11 @@ export interface MemoryReading {
 /** The result, which the script prints as one line of JSON before it exits. */
 export interface LoadReport {
   /**
-   * The first reading is taken before the streams are created. The others are taken once per second, starting when the
-   * slow stream has received its first message.
+   * The memory use over time. The first reading is taken before the streams are created. The others are taken once per
+   * second, after each message of the one stream that the script reads slowly.
    */
   readonly memory: readonly MemoryReading[];
-  /** The number of messages delivered to the slow stream. `fast` is the total for all other streams. */
+  /** The number of messages delivered to the slowly read stream. `fast` is the total for all other streams. */
   readonly slow: number;
   readonly fast: number;
 }

@@ -17,7 +17,7 @@ import { subscribe, type MemberSubscription } from './subscription';
 /** The options of this script, passed as JSON in its first argument. */
 export type MemberProcessOptions = MemberSubscription & {
   readonly config: ConnectorSettings;
-  /** The processing time of each message. */
+  /** How long to wait after each message, to simulate processing. */
   readonly workMs: number;
   readonly logFile?: string | undefined;
 };
@@ -82,9 +82,9 @@ function stopItself(): void {
  * Runs a member in this process. Commands are lines on stdin:
  *
  * - "shutdown" shuts the connector down. The process then exits, since nothing keeps its event loop alive.
- * - A `StopPlace` makes the process suspend itself at that place. If the parent sent SIGSTOP instead, the signal could
- *   arrive after a message was delivered but before it was reported, and the spec would not know which came first: the
- *   delivery or the suspension.
+ * - A `StopPlace` value, such as "in the loop body", makes the process suspend itself at that point. A SIGSTOP from the
+ *   parent could arrive between the delivery of a message and its report on stdout. The message would then seem to have
+ *   been delivered after the suspension.
  *
  * If stdin ends before "shutdown", the process exits at once.
  */

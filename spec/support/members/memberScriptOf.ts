@@ -32,7 +32,10 @@ export function sourcesOf(commit: string): Promise<string> {
   });
 }
 
-/** Returns the `script` for a `NodeMember` that runs the connector of an earlier commit. */
+/**
+ * Returns the path of memberProcess.ts as it was in `commit`. Pass it as the `script` option of a `NodeMember` to run
+ * that commit's connector.
+ */
 export async function memberScriptOf(commit: string): Promise<string> {
   const support = path.join(await sourcesOf(commit), 'spec/support');
   const members = path.join(support, 'members');

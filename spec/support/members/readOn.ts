@@ -10,7 +10,10 @@ export interface ReadOn {
   readonly ended: Promise<void>;
 }
 
-/** Reads the member's stream `n` until the connector is shut down, and keeps reading after a `ConnectorError`. */
+/**
+ * Reads stream number `n` of `topic` (default: the member's first topic) until the connector is shut down. If the
+ * stream throws a `ConnectorError`, this function records the error and keeps reading.
+ */
 export function readOn(member: LocalMember, topic?: string, n = 0): ReadOn {
   const stream = member.stream(topic, n);
   const messages: Message[] = [];

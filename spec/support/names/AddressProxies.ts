@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { errorCode } from '../../../lib/common/errorText';
 import type { ServerAddress } from '../cluster/clusterFiles';
 
-/** What the proxy at an address does with a connection that it has accepted. */
+/** What a TCP proxy does with a connection that it has accepted. */
 export type Behaviour = 'forwards' | 'hangs up' | 'is silent';
 
 export const ADDRESSES = ['127.0.0.2', '127.0.0.3', '127.0.0.1'] as const;

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 
 type Callback = (error: Error | null, found?: readonly LookupAddress[] | string, family?: number) => void;
 
-/** How the stand-in resolver answers for one host name. Specs may change the fields at any time. */
+/** A fake DNS entry: how `StandInResolver` answers look-ups of one host name. Specs may change it at any time. */
 export class StandInName {
   /** The IP addresses that a look-up returns, or the error code with which it fails. */
   answer: readonly string[] | 'ENOTFOUND' | 'EAI_AGAIN';
@@ -47,9 +47,9 @@ export class StandInResolver implements Disposable {
     const lookup = (host: string, ...rest: [Callback] | [LookupOptions, Callback]): void => {
       const [{ all = false, hints }, callback]: [LookupOptions, Callback] =
         rest.length === 1 ? [{}, rest[0]] : rest;
-      // The test producer cannot fall back to a second IP address, so its look-ups of "localhost" always get 127.0.0.1.
-      // The `hints` option identifies those look-ups: the producer leaves them to Node's sockets, which pass `hints`,
-      // whereas the connector does its own look-ups without `hints`.
+      // The producer that writes the specs' messages cannot fall back to a second IP address, so it must always get
+      // 127.0.0.1 for "localhost". Its look-ups come from Node's sockets, which pass the `hints` option. The connector
+      // does its own look-ups, without `hints`.
       const plain = host === 'localhost' && hints !== undefined ? '127.0.0.1' : host;
       const name = isIP(plain) === 0 ? this.#names.get(plain) : new StandInName([plain]);
       (name ?? new StandInName('ENOTFOUND')).lookUp((answer) => {
