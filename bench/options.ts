@@ -10,8 +10,8 @@ import { clientsIn } from './throughput/plan';
 const CELL_PARTS = ['throughput', 'workloads', 'brokers'] as const;
 const QUICK_PARTS = [...CELL_PARTS, 'threads', 'targets', 'load', 'rebalance', 'migration'] as const;
 /**
- * The benchmarks ("parts") that run by default. `npm run test:all` runs all of them, and `npm run test:release` runs
- * only "regression".
+ * The benchmarks ("parts") that `npm run bench` runs by default. `npm run test:all` also runs all of them, while `npm
+ * run test:release` runs only "regression".
  */
 export const PARTS = [
   ...QUICK_PARTS,
@@ -22,7 +22,7 @@ export const PARTS = [
   'monitor',
   'startup',
 ] as const;
-/** The parts that --compare runs. */
+/** The benchmarks that --compare runs, to compare this package with other Kafka clients. */
 export const COMPARISONS: readonly Part[] = ['peers', ...CELL_PARTS, 'threads', 'load'];
 /**
  * These command-line options apply only to the benchmarks in CELL_PARTS. All other benchmarks have fixed clients and
@@ -43,25 +43,25 @@ export interface BenchOptions {
   readonly cells: readonly Cell[];
   /** The workloads of the "regression" benchmark. */
   readonly pairedCells: readonly Cell[];
-  /** The percentage of the usual number of messages. It is already applied to `cells` and `pairedCells`. */
+  /** Scales each workload's message count (100 is full size). `cells` and `pairedCells` are already scaled. */
   readonly percent: number;
   /**
-   * Whether the run compares clients (--compare or --clients). Otherwise it runs only the clients that are needed for
-   * the pass/fail checks.
+   * True if --compare or --clients is given. If false, the benchmarks run only the clients that their pass/fail checks
+   * need.
    */
   readonly isCompared: boolean;
-  /** The clients chosen with --clients, or null for each part's default. */
+  /** The clients chosen with --clients, or null to let each benchmark run its default clients. */
   readonly clients: readonly ClientName[] | null;
-  /** The number of rounds, or null for each part's default. */
+  /** How many times each measurement is run (--rounds), or null to use each benchmark's default. */
   readonly rounds: number | null;
   readonly isQuick: boolean;
   /** Whether to write the Markdown reports in results/. True for a full run, or if --save is given. */
   readonly isSaved: boolean;
-  /** Whether to use the existing build. */
+  /** Whether to skip compiling and reuse the output of an earlier build (--no-build). */
   readonly isBuilt: boolean;
-  /** The client to profile instead of measuring. */
+  /** The client to run under Node's CPU profiler (--profile), or null to run the benchmarks as usual. */
   readonly profile: ClientName | null;
-  /** The commit with which "regression", "admin" and "startup" compare the working tree. */
+  /** The earlier commit that the benchmarks "regression", "admin" and "startup" use as their baseline. */
   readonly against: string;
 }
 
@@ -100,7 +100,7 @@ live traffic, or in the geometric mean of the backlogs.
 With --against, it also takes --cells (at their full size) and --clients, and saves nothing.
 `;
 
-/** Invalid arguments. The message is meant for the user. */
+/** An error in the command-line arguments. Its message is meant for the user. */
 export class UsageError extends Error {}
 
 const QUICK = {

@@ -23,8 +23,8 @@ export function figuresSectionOf(part: string, facts: RunFacts, report: Report):
 }
 
 /**
- * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values.
- * Another report may show the same figures from a different run, and the two reports would then disagree.
+ * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values,
+ * because they could contradict another report in results/ that was saved by a different run.
  */
 export function verdictsSectionOf(
   part: string,
@@ -78,7 +78,10 @@ function joined(blocks: readonly string[]): string {
 
 const blocksOf = (page: string): string[] => page.split(/^(?=## )/m);
 
-/** Replaces the section with the same heading, or adds it at the end. */
+/**
+ * Returns the Markdown `page` with `section` in place of the section that has the same heading. If the page has no such
+ * heading, `section` is appended.
+ */
 export function withSection(page: string, section: string): string {
   const headingOf = (text: string): string => text.slice(0, text.indexOf('\n'));
   const blocks = blocksOf(page);
@@ -88,8 +91,8 @@ export function withSection(page: string, section: string): string {
 }
 
 /**
- * Removes a benchmark's section from gate.md if the section only lists failures. A section with a table of pass/fail
- * results is kept.
+ * Takes the text of gate.md (the report of pass/fail results), and removes the section of the benchmark `part` if it
+ * only lists failed runs. A section that contains a table of results is kept.
  */
 export function withoutFailuresSection(page: string, part: string): string {
   const isStale = (block: string): boolean => block.startsWith(`## ${part}\n`) && !/^\|/m.test(block);

@@ -12,8 +12,8 @@ import type { Surroundings } from './surroundings';
 const FUNCTIONS = 30;
 
 /**
- * Runs the client once to warm up the broker, and once with Node's profiler. Returns the functions that took the most
- * time between the first and the last message.
+ * Runs `client` once to warm up the broker, and again under Node's CPU profiler. Returns a text that lists the
+ * functions in which the client spent the most time between its first and its last message.
  */
 export async function profile(surroundings: Surroundings, cell: Cell, client: Client): Promise<string> {
   const { cluster, javaClasspath } = surroundings;

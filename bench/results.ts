@@ -28,7 +28,7 @@ export interface RunFacts {
 }
 
 export interface BenchResults extends RunFacts {
-  /** Names and versions of what is installed for the benchmark. */
+  /** The name and version of each package that the benchmarks install, such as the other Kafka clients. */
   readonly peers: readonly string[];
   readonly cells: readonly CellResult[];
 }
@@ -50,6 +50,6 @@ export interface Report {
   /** Further lines of Markdown, which are printed but not saved in results/. */
   readonly raw?: readonly string[];
   readonly checks: readonly Check[];
-  /** Describes which runs failed and why. This includes runs that no check or table uses. */
+  /** Says which runs failed and why, even if a run's result appears in no check or table. */
   readonly failures?: readonly string[];
 }

@@ -31,7 +31,7 @@ export async function runClient(settings: RunSettings): Promise<Run> {
   } catch (error) {
     return { red: error instanceof Error ? error.message : String(error) };
   } finally {
-    // Kill the client, which would still be waiting for messages if the producer has failed.
+    // Kill the client process. If the producer of live traffic has failed, the client is still waiting for messages.
     ended.abort();
   }
 }

@@ -1,4 +1,4 @@
-/** The relevant part of a .cpuprofile. */
+/** The fields of a V8 .cpuprofile file that are needed to compute each function's self time. */
 export interface CpuProfile {
   readonly nodes: readonly {
     readonly id: number;

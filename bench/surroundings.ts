@@ -25,8 +25,8 @@ export interface Surroundings {
 
 interface ClusterKind extends Pick<Cell, 'kafka' | 'latencyMs'> {
   /**
-   * Whether the broker keeps its default `group.initial.rebalance.delay.ms` of 3 s. Otherwise the delay is set to 0,
-   * because most benchmarks would only waste that time.
+   * If true, the broker keeps its default `group.initial.rebalance.delay.ms` of 3 s. If false, the delay is set to 0,
+   * so that benchmarks do not wait for it needlessly.
    */
   readonly hasInitialDelay?: boolean;
 }
@@ -56,7 +56,8 @@ export async function withCluster<T>(
 }
 
 /**
- * Groups the workloads (cells) by Kafka release and latency, and calls `work` for each group with a matching cluster.
+ * Starts one cluster for each combination of Kafka release and network latency that the workloads in `cells` need.
+ * Calls `work` once per cluster, with the workloads that need that cluster.
  */
 export async function forEachCluster(
   cells: readonly Cell[],

@@ -2,7 +2,10 @@ import { CELLS, isMainCell } from '../cells';
 import type { Settings } from '../clients/job';
 import type { ClientName } from '../clientTable';
 
-/** The Node clients are compared only on uncompressed topics, because some of them need minutes to read each topic. */
+/**
+ * The workloads of the "peers" benchmark, which compares this package with other Kafka clients. They use only
+ * uncompressed topics, because some Node clients need minutes to read each topic.
+ */
 export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
 
 /** The size of the trial runs that find each client's fastest settings, as a percentage of the full message count. */
@@ -35,8 +38,8 @@ export const NODE_PEERS: readonly NodePeer[] = [
   {
     name: 'confluent',
     label: 'Confluent (Node)',
-    // By default, this client passes 1.5 s worth of messages from librdkafka to JavaScript at once, and stops fetching
-    // for 1 s when its queue is full. The candidate settings below lower both values.
+    // By default, Confluent's client passes 1.5 s worth of messages from librdkafka to JavaScript at once, and stops
+    // fetching for 1 s when its queue is full. These settings shorten both times.
     candidates: [64, 256, 1024, 4096].map((messages) => ({
       'js.consumer.max.batch.size': messages,
       'js.consumer.max.cache.size.per.worker.ms': 1,
@@ -47,7 +50,7 @@ export const NODE_PEERS: readonly NodePeer[] = [
 
 export const OURS = 'connector-batches';
 
-/** All clients of the comparison, with their labels in the table and the chart. */
+/** All clients of the "peers" benchmark, each with the label that it has in that benchmark's table and chart. */
 export const LABELS: readonly (readonly [ClientName, string])[] = [
   [OURS, 'this package'],
   ['franz-go', 'franz-go'],

@@ -6,9 +6,9 @@ import { ROUNDS } from './plan';
 import { byTraffic, redRunOf, SIDES, type Pair, type Side, type Sides } from './results';
 
 /**
- * Measures the earlier commit and the working tree on each workload (a cell), and swaps their order in each round.
- * Unless `rounds` is given, rounds are added until it is statistically clear whether the checks pass. Live traffic is
- * measured first, then backlogs. A failed run ends all rounds at once.
+ * Compares a baseline commit with the working tree. Each round runs both builds on each workload in `cells`, and the
+ * builds take turns going first. If `rounds` is null, rounds are added until the checks clearly pass or fail, up to
+ * ROUNDS.max. Workloads with live traffic run before those with a backlog. Returns early if a run fails.
  */
 export async function alternate(
   client: ClientName,
@@ -29,7 +29,8 @@ export async function alternate(
 }
 
 /**
- * Times a program with the earlier commit and with the working tree. Rounds are ordered and added as in `alternate`.
+ * Times a program with a baseline commit and with the working tree, which take turns going first. If `rounds` is null,
+ * rounds are added until the ratio of their times is clearly above or below its limit, up to ROUNDS.max.
  */
 export async function alternateTimes(
   rounds: number | null,

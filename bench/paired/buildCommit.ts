@@ -10,8 +10,9 @@ import { UsageError } from '../options';
 const run = promisify(execFile);
 
 /**
- * Builds the package as of an earlier commit, unless that build exists already. Returns the commit's hash, the `build`
- * directory, and a `folder` with copies of the current benchmark clients, which load the earlier build.
+ * Builds the package as of the commit `revision`, unless that build exists already. Returns the commit's hash, its
+ * `build` directory, and a `folder` with copies of the current benchmark clients. Those copies load the package from
+ * `build`.
  */
 export async function buildCommit(
   revision: string,

@@ -41,8 +41,8 @@ export function timeCheckOf(subject: string, ms: Sides<number>): PairedCheck {
 }
 
 /**
- * Whether the overall result is statistically clear. A check is clear if its value is more than CLEAR_ERRORS standard
- * errors away from its limit. The result is clear if any check clearly fails, or if all checks clearly pass.
+ * Whether enough rounds have run for a verdict: either one check clearly fails, or all checks clearly pass. "Clearly"
+ * means that the check's value is more than CLEAR_ERRORS standard errors away from its limit.
  */
 export function isClear(checks: readonly PairedCheck[]): boolean {
   const clear = checks.filter(

@@ -40,7 +40,10 @@ export async function measurePairs(options: BenchOptions, log: Surroundings['log
   return { against: commit, pairs };
 }
 
-/** Fills the cell's topic and warms up the broker. A cold broker would slow down the build that is measured first. */
+/**
+ * Fills a topic for the workload `cell`, and warms up the broker by running `client` on it. A cold broker would put
+ * whichever build is measured first at a disadvantage.
+ */
 async function warmTopic(surroundings: Surroundings, cell: Cell, client: Client): Promise<LoadedTopic> {
   const { cluster, javaClasspath } = surroundings;
   const loaded = await loadTopic(cluster, javaClasspath, cell, cell.messages, client.hasHotKey);

@@ -1,12 +1,15 @@
 import { CELLS, type Cell } from '../cells';
 import { CLIENT_NAMES, clientNamed, type ClientName } from '../clientTable';
 
-/** The fraction by which the working tree's mean speed, CPU time or memory may be worse than the earlier commit's. */
+/** The allowed regression in mean speed, CPU time or memory, as a fraction of the baseline commit's value. */
 export const TOLERANCE = 0.1;
-/** A measured ratio needs no more rounds once it is this many standard errors away from its pass/fail limit. */
+/**
+ * A before/after comparison counts as decided once its result is this many standard errors from its pass/fail limit.
+ */
 export const CLEAR_ERRORS = 2.5;
 /**
- * The minimum and maximum number of rounds. With fewer than `min` rounds, the standard error cannot be estimated well.
+ * The minimum and maximum number of rounds in a before/after comparison. A round runs each of the two builds once. With
+ * fewer than `min` rounds, the standard error cannot be estimated well.
  */
 export const ROUNDS = { min: 6, max: 30 } as const;
 

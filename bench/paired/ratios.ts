@@ -2,11 +2,11 @@ import { isRed, type Run } from '../figures';
 import { speed, type Figure } from '../throughput/medians';
 import type { Pair, Sides } from './results';
 
-/** A figure measured on the working tree, divided by the same figure measured on the earlier commit. */
+/** A measurement (such as speed) of the working tree, divided by the same measurement of the baseline commit. */
 export interface Ratio {
   /** The ratio, or NaN if a run has failed. */
   readonly value: number;
-  /** The standard error, as a share of the value. NaN after a single round. */
+  /** The relative standard error of `value`: 0.02 means 2%. NaN if only one round has run. */
   readonly error: number;
 }
 
@@ -17,8 +17,8 @@ export const valuesOf = (runs: readonly Run[], figure: Figure): number[] =>
   runs.map((run) => (isRed(run) ? NaN : figure(run)));
 
 /**
- * Returns the ratio now / before of a figure, averaged over the workloads (cells). Returns null if the figure applies
- * to none of the workloads.
+ * Returns the working tree's value of `figure` divided by the baseline commit's, as a geometric mean over the workloads
+ * in `pairs`. Returns null if `figure` applies to none of them.
  */
 export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | null {
   // Speed does not apply to live traffic, where the producer sets the rate.
@@ -29,8 +29,9 @@ export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | nul
 }
 
 /**
- * Computes the ratio now / before for each round, then the geometric mean of these ratios for each workload (a cell),
- * and then the geometric mean over all cells. Unlike a ratio of medians, this only compares back-to-back runs.
+ * Divides each `now` value by the `before` value of the same round, so that only back-to-back runs are compared. A
+ * ratio of medians would not ensure that. Returns the geometric mean of these ratios, taken first within each workload
+ * in `cells` and then across the workloads.
  */
 export function pairedRatioOf(cells: readonly Sides<number>[]): Ratio {
   const logs = cells.map(({ before, now }) =>

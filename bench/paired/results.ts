@@ -2,7 +2,7 @@ import type { Cell } from '../cells';
 import type { ClientName } from '../clientTable';
 import { isRed, type RedRun, type Run } from '../figures';
 
-/** The two sides of a comparison: 'before' is the earlier commit, and 'now' is the working tree. */
+/** The two builds that are compared: 'before' is an earlier commit (the baseline), and 'now' is the working tree. */
 export const SIDES = ['before', 'now'] as const;
 export type Side = (typeof SIDES)[number];
 export type Sides<T> = Readonly<Record<Side, readonly T[]>>;
@@ -14,14 +14,17 @@ export interface Pair extends Sides<Run> {
 }
 
 export interface PairedResults {
-  /** The hash of the earlier commit. */
+  /** The hash of the commit that the working tree was compared with. */
   readonly against: string;
   readonly pairs: readonly Pair[];
 }
 
 export const redRunOf = ({ before, now }: Pair): RedRun | undefined => [...before, ...now].find(isRed);
 
-/** Live traffic and backlogs get separate verdicts, so that a gain in one cannot hide a loss in the other. */
+/**
+ * The two kinds of workload: reading messages as they are produced, and reading a topic that was filled beforehand.
+ * Each kind passes or fails separately, so that a gain in one cannot hide a regression in the other.
+ */
 const TRAFFICS = ['live traffic', 'backlogs'] as const;
 export type Traffic = (typeof TRAFFICS)[number];
 

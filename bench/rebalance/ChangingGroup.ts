@@ -16,8 +16,8 @@ import { hasMovesSince, silencesOf, type Silences } from './silences';
 import { zookeeperOf, type Stage } from './stages';
 
 /**
- * After a join or leave, `#watch` measures delivery delays in a baseline period, and starts over if a partition changes
- * its owner during that period. This is the maximum number of attempts.
+ * The maximum number of attempts to measure baseline delivery delays after a member has joined or left. An attempt is
+ * discarded if a partition changes its owner during it.
  */
 const MAX_PERIODS = 5;
 
@@ -50,7 +50,7 @@ export class ChangingGroup {
     this.#topics = topics;
   }
 
-  /** Starts the members that stay in the group for all rounds. */
+  /** Starts the group's permanent members, and waits until they read equal shares of the partitions. */
   async start(): Promise<void> {
     const { members, topics, partitionsPerTopic } = this.#plan;
     const names = Array.from({ length: members }, () => memberName(this.#started++));
@@ -67,8 +67,8 @@ export class ChangingGroup {
   }
 
   /**
-   * Lets a new member join and then leave, and returns the measurements. `phase` (0 to 1) is the point in the heartbeat
-   * interval at which the join and the leave begin.
+   * Lets a new member join and then leave, and returns the measured pauses in delivery. `phase` says how far into a
+   * heartbeat interval each of the two steps starts: 0 is the interval's beginning, and 1 is its end.
    */
   async joinAndLeave(subscription: Subscription, phase: number): Promise<ChangeFigures[]> {
     const name = memberName(this.#started++);
@@ -104,8 +104,8 @@ export class ChangingGroup {
     await change();
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
-      // After the join or leave, measure a baseline ("calm") period of the same length. The lengths must match, because
-      // the maximum delay tends to grow with the length of the period.
+      // For a baseline ("calm"), measure delays for as long again as the join or leave was observed. Both periods must
+      // be equally long, because a longer period tends to have a higher maximum delay.
       const calmMs = Date.now();
       const toMs = calmMs + (calmMs - fromMs);
       await delay(toMs - calmMs);
@@ -121,8 +121,8 @@ export class ChangingGroup {
   }
 
   /**
-   * Waits until the fraction `phase` (0 to 1) of the current heartbeat interval has passed. Both the connector and the
-   * Java client count their heartbeat intervals from the last rebalance.
+   * Waits until the members are at the point `phase` of their heartbeat interval (0 is its beginning, 1 its end). The
+   * intervals are counted from the last rebalance, as both the connector and the Java client do.
    */
   async #untilPhase(phase: number): Promise<void> {
     const heartbeatMs = usesConsumerProtocol(this.#name) ? TIMING.consumerHeartbeatMs : TIMING.heartbeatMs;
@@ -130,7 +130,7 @@ export class ChangingGroup {
     await delay((phase * heartbeatMs - passedMs + heartbeatMs) % heartbeatMs);
   }
 
-  /** Waits until each partition has delivered the messages that were sent before this time. */
+  /** Waits until each partition has delivered the messages that were sent before `timeMs`. */
   #untilAllRead(timeMs: number): Promise<void> {
     return this.#members.untilAllDeliver(timeMs - TIMING.loadIntervalMs * TIMING.slices);
   }

@@ -3,7 +3,7 @@ import { waitFor } from '../../spec/support/waitFor';
 import type { Command } from '../commands';
 import type { Reading } from './silences';
 
-/** Records when a member learned that its group's migration had entered a new phase. */
+/** The time at which a member saw a new phase of its group's migration between ZooKeeper and a group coordinator. */
 export interface PhaseChange {
   readonly phase: string;
   readonly timeMs: number;
@@ -17,7 +17,7 @@ export class GroupProcess implements AsyncDisposable {
   readonly #newest = new Map<string, Reading>();
   /** When each member last finished a rebalance. */
   readonly #rebalancedMs = new Map<string, number>();
-  /** The migration phases that each member has seen. */
+  /** The phases of a migration between ZooKeeper and a group coordinator that each member has seen, by member name. */
   readonly #phases = new Map<string, readonly PhaseChange[]>();
 
   constructor([command, args]: Command) {
@@ -63,7 +63,7 @@ export class GroupProcess implements AsyncDisposable {
     );
   }
 
-  /** Waits until each partition has delivered a message that was sent at this time or later. */
+  /** Waits until each partition has delivered a message that was sent at `timeMs` or later. */
   untilAllDeliver(timeMs: number): Promise<void> {
     return this.until('all partitions deliver their messages', (newest) =>
       newest.every(({ sentMs }) => sentMs >= timeMs),

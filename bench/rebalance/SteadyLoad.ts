@@ -4,7 +4,10 @@ import { javaCommand } from '../commands';
 import { bootstrapServersOf } from '../surroundings';
 import type { Stage } from './stages';
 
-/** The producer divides the partitions into `slices`. In each interval, it writes to each partition of one slice. */
+/**
+ * The rate of the load. The partitions are divided into `slices` sets. Every `loadIntervalMs`, the producer writes one
+ * message to each partition of the next set.
+ */
 interface Pace {
   readonly loadIntervalMs: number;
   readonly slices: number;

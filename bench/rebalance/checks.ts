@@ -36,7 +36,7 @@ export function stayMsOf(run: GroupRun, change: Change): number {
   return isRed(run) ? NaN : summaryOf(run, change).longerMs.median;
 }
 
-/** How long the partitions that change their owner pause. NaN if the run failed. */
+/** How long a join or leave pauses delivery from the partitions that change their owner. NaN if the run failed. */
 export function moveMsOf(run: GroupRun, change: Change): number {
   return isRed(run) ? NaN : summaryOf(run, change).meanMoveMs;
 }

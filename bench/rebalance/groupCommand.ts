@@ -10,7 +10,7 @@ const COOPERATIVE_STICKY = {
   'session.timeout.ms': TIMING.sessionMs,
 };
 
-/** The command that runs the members of this group. */
+/** Returns the command line of a child process that runs all members of the group `name`. */
 export function groupCommand(name: GroupName, { cluster, javaClasspath }: Stage): Command {
   const common = { 'group.id': `bench-${name}`, 'fetch.max.wait.ms': TIMING.fetchWaitMs };
   if (isInZookeeper(name)) {

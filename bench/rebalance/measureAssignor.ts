@@ -10,18 +10,20 @@ const PARTITIONS = 10_000;
 const MEMBERS = 1000;
 
 export interface AssignorFigures {
-  /** A description of the group, such as "1,000 topics, chain, half are new". */
+  /**
+   * The group's topic count, subscription pattern and previous ownership, such as "1,000 topics, chain, half are new".
+   */
   readonly shape: string;
   /**
    * The time to compute the assignment (`stickyAssignment`) and to hold back the partitions that their current owners
    * must release first (`withhold`).
    */
   readonly ms: number;
-  /** The longest time between two turns of the event loop. */
+  /** The longest time for which the assignor blocked the event loop. */
   readonly longestBlockMs: number;
 }
 
-/** Returns the topics that the member with this index subscribes to. */
+/** Returns the topics that member number `index` subscribes to. */
 type Subscription = (topics: readonly string[], index: number, draw: Draw) => readonly string[];
 
 /**
@@ -90,8 +92,8 @@ function idOf(index: number): string {
 }
 
 /**
- * Assigns the partitions among only the `earlier` members. Returns `all` members, each owning what that assignment gave
- * it.
+ * Simulates a previous rebalance in which only the members in `earlier` took part. Returns copies of the members in
+ * `all`, each with `owned` set to the partitions that it got in that rebalance.
  */
 async function afterRebalance(
   all: readonly ClaimingMember[],

@@ -27,7 +27,9 @@ export async function measureGroups(plan: RebalancePlan, log: Log): Promise<Reco
   return Object.fromEntries(runs) as Record<GroupName, GroupRun>;
 }
 
-/** Puts new topics under steady load, measures one group after the other, and stops the cluster. */
+/**
+ * Creates topics and keeps writing to them, measures the rebalances of each group in `names`, and stops the cluster.
+ */
 async function measureOn(
   stage: Stage,
   names: readonly GroupName[],

@@ -1,13 +1,13 @@
 /**
- * The groups that are measured on the cluster with ZooKeeper, in this order. 'zookeeper-eager' runs first to warm up
- * the broker, because it has no pass/fail limit. 'java' runs last, when the broker's coordinator code is already
- * JIT-compiled.
+ * The consumer groups that run on a ZooKeeper-based cluster, in the order in which they are measured. The first group
+ * also warms up the broker, so it is 'zookeeper-eager', which has no pass/fail limit. 'java' runs last, when the
+ * broker's coordinator code is already JIT-compiled.
  */
 export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
 /**
- * The groups with `group.protocol=consumer`, which run on a separate broker. The Java group runs first to warm up that
- * broker. This does not distort the comparison: the checks only use how long the Java group's moved partitions pause,
- * and that time depends on the heartbeat interval, not on the broker's speed.
+ * The consumer groups with `group.protocol=consumer`, which run on a KRaft broker. The Java client's group runs first
+ * and warms up the broker. A cold broker does not skew the only Java result that is checked, the pause of partitions
+ * that change their owner, because that pause depends on the heartbeat interval.
  */
 export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
 export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;
@@ -34,25 +34,25 @@ export const CHANGES = ['join', 'leave'] as const;
 export type Change = (typeof CHANGES)[number];
 
 /**
- * Returns the membership changes that are measured for a group. With `group.protocol=consumer`, the heartbeat interval
- * of 5 s makes each change slow. Leaves have no pass/fail limit with that protocol, so only joins are measured.
+ * Returns which membership changes (join, leave) are measured for the group `name`. With `group.protocol=consumer`,
+ * leaves are not measured: they have no pass/fail limit, and the heartbeat interval of 5 s makes them slow.
  */
 export const changesOf = (name: GroupName): readonly Change[] =>
   usesConsumerProtocol(name) ? ['join'] : CHANGES;
 
-/** The subscription of the member that joins and leaves. The other members always read all topics. */
+/** What the extra member, which joins and leaves in each round, subscribes to. Permanent members read all topics. */
 export type Subscription = 'all topics' | 'one topic';
 
 export const TIMING = {
   /**
-   * The partitions are divided into `slices`, and the producer writes to one slice in each interval. More load would
-   * saturate two cores, and delivery delays would then vary by more than the limits allow, even without a rebalance.
+   * The partitions are divided into `slices` sets, and every `loadIntervalMs` a producer writes to the next set. More
+   * load would saturate two cores, and delivery delays would then exceed the pass/fail limits through noise alone.
    */
   loadIntervalMs: 25,
   slices: 20,
   /**
-   * The heartbeat interval of classic groups. Each round starts its join or leave at a different point of this
-   * interval. The interval is far shorter than the default, so that a few rounds sample it in small steps.
+   * The heartbeat interval with `group.protocol=classic`. The benchmark spreads its joins and leaves evenly over this
+   * interval. It is far shorter than the default, so that a few joins and leaves cover it in small steps.
    */
   heartbeatMs: 250,
   /**
@@ -61,7 +61,7 @@ export const TIMING = {
   consumerHeartbeatMs: 5_000,
   sessionMs: 10_000,
   fetchWaitMs: 500,
-  /** The minimum time for which pauses in delivery are measured, from the moment a member starts to join or leave. */
+  /** After a member starts to join or leave, the benchmark looks for pauses in delivery for at least this long. */
   watchMs: 1_000,
 } as const;
 
@@ -75,7 +75,7 @@ export const REBALANCE_TARGETS = {
     consumer: { bound: 'at most', limit: 110 },
     zookeeper: { bound: 'at most', limit: 300 },
   },
-  /** Limits for the pause of the partitions that move, divided by the same pause with the Java client. */
+  /** Limits for how long partitions pause when they change their owner, as a multiple of the Java client's pause. */
   move: {
     coordinator: {
       join: { bound: 'at most', limit: 1.8 },
@@ -84,23 +84,24 @@ export const REBALANCE_TARGETS = {
     consumer: { bound: 'at most', limit: 1 },
   },
   /**
-   * ZooKeeper writes should grow with the number of moved partitions, not with the total partition count. To check
-   * this, the benchmark counts the writes per moved partition twice: with a new member that reads one topic, and with
-   * one that reads all topics. This limit applies to the first figure divided by the second. If writes grew with the
-   * total partition count, that ratio would be 10.
+   * Checks that a rebalance's ZooKeeper writes grow with the number of moved partitions, not with the total. The limit
+   * applies to a ratio: the writes per moved partition when a member with one topic joins or leaves, divided by the
+   * same for a member with all 10 topics. If writes grew with the total, the ratio would be 10.
    */
   writes: { bound: 'at most', limit: 2 },
   assignorMs: { bound: 'at most', limit: 2_900 },
 } as const;
 
 export interface RebalancePlan {
-  /** The number of members, not counting the one that joins and leaves. */
+  /** The number of permanent group members. In each round, one extra member joins and leaves. */
   readonly members: number;
   readonly topics: number;
   readonly partitionsPerTopic: number;
   /** The number of warm-up rounds, which are not measured. */
   readonly warmUps: number;
-  /** The number of rounds for classic coordinator groups. In each round, a member joins and leaves again. */
+  /**
+   * The number of measured rounds for groups with `group.protocol=classic`. In a round, one member joins and leaves.
+   */
   readonly rounds: number;
 }
 
@@ -118,9 +119,9 @@ export function warmUpsOf(name: GroupName, { warmUps }: RebalancePlan): number {
 }
 
 /**
- * Returns the number of rounds to run for each subscription of the joining member. ZooKeeper groups need fewer rounds,
- * because their rebalances do not depend on heartbeat timing. The subscription 'one topic' needs only one round,
- * because it only serves to count ZooKeeper writes, which hardly vary.
+ * Returns how many times an extra member joins and leaves the group `name`, by what that member subscribes to.
+ * ZooKeeper groups need fewer rounds, because their rebalances do not depend on heartbeat timing. One round is enough
+ * for 'one topic', which only serves to count ZooKeeper writes, and that count hardly varies.
  */
 export function roundsOf(name: GroupName, { rounds }: RebalancePlan): Record<Subscription, number> {
   if (usesConsumerProtocol(name)) return { 'all topics': Math.ceil(rounds / 2.5), 'one topic': 0 };

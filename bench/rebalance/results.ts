@@ -4,17 +4,17 @@ import type { Silences } from './silences';
 import type { AssignorFigures } from './measureAssignor';
 import type { Change, GroupName, RebalancePlan, Subscription } from './plan';
 
-/** The figures of one join or leave. */
+/** What was measured while one member joined or left a consumer group. */
 export interface ChangeFigures extends Silences {
   readonly change: Change;
   readonly subscription: Subscription;
-  /** The number of ZooKeeper transactions during the change. */
+  /** The number of ZooKeeper transactions during the join or leave. */
   readonly writes: number;
 }
 
 export interface GroupFigures {
   readonly changes: readonly ChangeFigures[];
-  /** How many cores all processes on the machine kept busy. */
+  /** The machine's average CPU use during the measurement, in cores, across all processes. */
   readonly busyCores: number;
 }
 

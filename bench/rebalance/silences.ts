@@ -28,11 +28,11 @@ export interface Periods {
  * delivery.
  */
 export interface Silences {
-  /** The longest silence during the change, among the partitions that keep their owner. */
+  /** The longest delivery delay during the membership change, among the partitions that keep their owner. */
   readonly stayMs: number;
-  /** The longest silence in the calm period, among the partitions that keep their owner. */
+  /** The baseline: the longest delivery delay after the group has settled, among partitions that kept their owner. */
   readonly calmMs: number;
-  /** The longest silence during the change, among the partitions that move. */
+  /** The longest delivery delay during the membership change, among the partitions that get a new owner. */
   readonly moveMs: number;
   /** The number of partitions that more than one member has read. */
   readonly moved: number;
@@ -41,7 +41,7 @@ export interface Silences {
 }
 
 export interface GroupSilences extends Pick<Silences, 'calmMs' | 'repeated'> {
-  /** The longest silence of any partition during the change. */
+  /** The longest time from sending a message to its first delivery, on any partition, while the group was changing. */
   readonly silenceMs: number;
 }
 
@@ -63,7 +63,10 @@ export function silencesOf(readings: readonly Reading[], { fromMs, calmMs, toMs 
   };
 }
 
-/** Like `silencesOf`, but for a change that pauses all partitions, whether they move or not. */
+/**
+ * Computes the longest delivery delays over all partitions, for a change to a group that pauses every partition, even
+ * those that keep their owner. Throws if messages were skipped.
+ */
 export function groupSilencesOf(
   readings: readonly Reading[],
   { fromMs, calmMs, toMs }: Periods,
@@ -76,7 +79,7 @@ export function groupSilencesOf(
   };
 }
 
-/** Whether a partition has changed its owner since this time. */
+/** Whether any partition has changed its owner since `timeMs`. */
 export function hasMovesSince(readings: readonly Reading[], timeMs: number): boolean {
   return byPartition(readings).some((all) => {
     const earlier = all.findLastIndex(({ readMs }) => readMs < timeMs);
@@ -85,8 +88,8 @@ export function hasMovesSince(readings: readonly Reading[], timeMs: number): boo
 }
 
 /**
- * Returns a filter for the messages that were waiting for delivery at any time during the period. A message's whole
- * delay counts for the period, even if the delay began earlier or ended later.
+ * Returns a filter for the messages that were waiting for delivery at any time between `fromMs` and `toMs`. This
+ * includes messages that were sent earlier or delivered later, and their whole delay counts.
  */
 function overlaps(fromMs: number, toMs: number): (reading: Reading) => boolean {
   return ({ sentMs, readMs }) => readMs >= fromMs && sentMs < toMs;

@@ -11,7 +11,7 @@ import { CONSUMER_KAFKA } from './plan';
  */
 const jvmFlags = [...BROKER_FLAGS, '-Xms1g', '-Xmx1g', '-XX:-UseSerialGC', '-XX:+UseZGC'];
 
-/** A running cluster, and the Java clients of its release. */
+/** A running cluster, and the classpath for Java clients of the same Kafka release. */
 export interface Stage {
   readonly cluster: RealCluster | KraftCluster;
   readonly javaClasspath: string;

@@ -21,7 +21,7 @@ export class MemberProcess implements AsyncDisposable {
     this.process = new LineProcess({ command, args, onLine: (line) => this.#record(line) });
   }
 
-  /** The partitions from which this member has delivered a message after this time. */
+  /** The partitions from which this member has delivered a message after `timeMs`. */
   partitionsAfter(timeMs: number): number[] {
     return [...this.#lastMs].filter(([, lastMs]) => lastMs > timeMs).map(([partition]) => partition);
   }

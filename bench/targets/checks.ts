@@ -21,13 +21,13 @@ export function targetChecksOf({ joins, backlog }: Comparisons, rounds: number):
   return checks.map((check) => ({ ...check, isTooShort }));
 }
 
-/** The median and the range of a figure over the runs, or null if one of them failed. */
+/** Returns the median and range of the delivery pause `figure` over `runs`, or null if any run failed. */
 export function silenceOf(runs: readonly JoinRun[], figure: keyof JoinFigures): Spread | null {
   const values = runs.flatMap((run) => (isRed(run) ? [] : [run[figure]]));
   return values.length === runs.length ? spreadOf(values) : null;
 }
 
-/** The median over all runs of the longest pause in delivery during a join. NaN if one of the runs failed. */
+/** Returns the median, over the runs of `member`, of each run's longest pause during the join. NaN if a run failed. */
 function joinMsOf({ runs }: JoinResult, member: MemberName): number {
   return silenceOf(runs[member], 'joinMs')?.median ?? NaN;
 }

@@ -15,7 +15,8 @@ export async function compare(
   rounds: number,
   percent: number,
 ): Promise<Comparisons> {
-  // The backlog is read first, because that also warms up the broker for the joins, where milliseconds count.
+  // Measure throughput first, because that warms up the broker. The pauses measured afterwards are so short that a cold
+  // broker would distort them.
   surroundings.log(SPEED.title);
   const cell = scaled({ ...TOPIC_KIND, messages: SPEED.messages }, percent);
   const backlog = await measureCell(surroundings, cell, SPEED.clients.map(clientNamed), rounds);

@@ -12,7 +12,7 @@ import { JOIN, MEMBERS, type MemberName, type PartitionCount } from './plan';
 import type { JoinFigures, JoinResult, JoinRun } from './results';
 import { maxSilenceMs } from './silence';
 
-/** The timeout of each wait for deliveries. On a busy machine, a JVM can take over 30 s to deliver its first message. */
+/** How long to wait for a member to deliver messages. On a busy machine, a JVM can take over 30 s for its first one. */
 const LIMIT_MS = 90_000;
 
 /**
@@ -62,7 +62,7 @@ async function joinOnce(startMember: () => MemberProcess, partitions: number): P
   await untilDelivered([second], partitions / 2, 'the second member reads half of the partitions');
   await delay(JOIN.watchMs);
 
-  // Wait until all partitions deliver again, because the length of a silence is only known when it has ended.
+  // Wait until all partitions deliver again, because the length of a pause is only known when it has ended.
   const endAt = Date.now();
   await untilDelivered([first, second], partitions, 'the group reads all partitions again');
   const deliveries = [...first.deliveries, ...second.deliveries];

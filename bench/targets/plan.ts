@@ -7,14 +7,14 @@ export const JOIN = {
   /** Each partition gets a message this often, so this is also the shortest pause in delivery that can be measured. */
   loadIntervalMs: 10,
   /**
-   * An existing member only learns of a join from its next heartbeat, so this interval is shorter than the default to
-   * keep the runs short.
+   * The members' heartbeat interval. It is shorter than the default to keep the runs short, because a member only
+   * learns from its next heartbeat that another member is joining.
    */
   heartbeatMs: 500,
   sessionMs: 10_000,
   /**
-   * The length of two periods in which the benchmark measures delivery pauses: one before the second member starts, and
-   * one after that member has taken over its partitions.
+   * How long the benchmark observes a group before a second member starts, and how long it keeps observing after that
+   * member has taken over its partitions.
    */
   watchMs: 500,
 } as const;
@@ -32,7 +32,10 @@ export const MEMBER_TITLES: Readonly<Record<MemberName, string>> = {
   java: 'KafkaConsumer (Java)',
 };
 
-/** Limits for the connector's longest pause in delivery divided by the other client's, keyed by partition count. */
+/**
+ * Limits for the connector's longest pause in delivery when a member joins, as a multiple of another client's pause.
+ * Keyed by partition count, and then by that other client.
+ */
 export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>> = {
   12: {
     kafkajs: { bound: 'at most', limit: 2.4 },
@@ -48,7 +51,7 @@ export const JOIN_TARGETS: Readonly<Record<PartitionCount, Record<Peer, Target>>
 export const SPEED = {
   title: 'A coordinator group is as fast as a ZooKeeper group',
   clients: ['connector-coordinator', 'connector-batches'],
-  /** The limit for the first client's messages per second divided by the second client's. */
+  /** The limit for the coordinator group's messages per second divided by the ZooKeeper group's. */
   target: { bound: 'at least', limit: 0.8 },
   messages: 5_000_000,
 } as const;

@@ -2,11 +2,11 @@ import type { RedRun } from '../figures';
 import type { CellResult, RunFacts } from '../results';
 import type { MemberName, PartitionCount } from './plan';
 
-/** The longest silence of any partition in one run. A silence is the gap between two new messages of a partition. */
+/** The pauses in delivery measured in one run, in which a second member joins a group of one. */
 export interface JoinFigures {
-  /** The longest silence while the first member was alone. */
+  /** The longest gap between two new messages of a partition while the group had only one member. */
   readonly aloneMs: number;
-  /** The longest silence while the second member joined. */
+  /** The longest gap between two new messages of a partition while a second member was joining the group. */
   readonly joinMs: number;
 }
 

@@ -6,15 +6,15 @@ export interface Delivery {
   readonly atMs: number;
 }
 
-/** Parses a line of a member's output. Returns null for log lines. */
+/** Parses an output line of a member process, "PARTITION OFFSET TIME_MS". Returns null for any other line. */
 export function parseDelivery(line: string): Delivery | null {
   const match = /^(\d+) (\d+) (\d+)$/.exec(line);
   return match && { partition: Number(match[1]), offset: Number(match[2]), atMs: Number(match[3]) };
 }
 
 /**
- * Returns the longest gap between two new messages of one partition, among the gaps that overlap the period. A repeated
- * message is no progress, so it does not end a gap. Throws if messages were skipped.
+ * Returns the longest gap between two new messages of one partition, among the gaps that overlap the time from `fromMs`
+ * to `toMs`. A duplicate delivery does not end a gap. Throws if messages were skipped.
  */
 export function maxSilenceMs(deliveries: readonly Delivery[], fromMs: number, toMs: number): number {
   const newest = new Map<number, Delivery>();

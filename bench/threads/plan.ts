@@ -2,16 +2,16 @@ import { TOPIC_KIND, type Cell } from '../cells';
 import type { Target } from '../limits';
 
 /**
- * The last Kafka release with the Scala connector. Its jars include Jackson, which ScalaClient.java needs to parse
- * JSON.
+ * The last Kafka release with the old ZooKeeper-based Scala consumer. Its jars include Jackson, which ScalaClient.java
+ * needs to parse JSON.
  */
 export const SCALA_KAFKA = '1.1.1';
 /**
- * The broker runs Kafka 0.10. A newer broker would convert each message to the old format for the Scala connector, and
- * that conversion would take CPU time away from the client.
+ * The "threads" benchmark uses a Kafka 0.10 broker. A newer broker would convert each message to the old format for
+ * Kafka's Scala consumer, and that conversion would take CPU time away from the consumer on the same machine.
  */
 export const CLUSTER_KIND = { kafka: '0.10.2.2', latencyMs: 0 } as const;
-/** The simulated work for each message, as a number of xorshift steps. This takes about 100 µs on a 2 GHz Xeon. */
+/** The simulated CPU work per message, in steps of a xorshift random number generator: about 100 µs on a 2 GHz Xeon. */
 export const COMPUTING_STEPS = 30_000;
 
 export interface WorkCell extends Cell {
@@ -22,8 +22,8 @@ export interface WorkCell extends Cell {
 const TOPIC = { ...TOPIC_KIND, ...CLUSTER_KIND, kind: 'work' } as const;
 
 /**
- * The workloads, each of which takes about five seconds on the event loop. In a shorter run, JIT compilation would hide
- * the speedup from worker threads.
+ * The workloads of the "threads" benchmark. Each takes about five seconds without worker threads. In a shorter run, JIT
+ * compilation would hide the speedup from worker threads.
  */
 export const WORK_CELLS: readonly WorkCell[] = [
   {

@@ -4,7 +4,7 @@ import type { Check } from '../limits';
 import type { CellResult } from '../results';
 import { processorTime, ratioIn, type Figure } from './medians';
 
-/** The minimum number of rounds that each of two clients must run before their ratio is checked against a limit. */
+/** The minimum number of runs per client before a comparison of two clients is checked against its limit. */
 export const MIN_ROUNDS = 3;
 /**
  * The number of rounds for a published comparison of the connector with franz-go. Their speeds are so close that fewer
@@ -21,8 +21,8 @@ const FIGURES = {
 type Pair = readonly [ours: ClientName, theirs: ClientName];
 
 /**
- * Describes a ratio between two clients on one workload (a cell): the first client's median of `figure`, divided by the
- * second client's.
+ * Describes how two clients are compared: the median of `figure` for the first client in `pair` is divided by the
+ * median for the second.
  */
 interface Comparison {
   /** The name of the workload (cell) on which the two clients are compared. */
@@ -68,7 +68,7 @@ export const clientsWithLimitIn = (cell: Cell): ClientName[] =>
 export const clientsWithRatioIn = (cell: Cell): ClientName[] =>
   PEER_RATIOS.flatMap((one) => (appliesTo(one, cell) ? one.pair : []));
 
-/** The value of the ratio, or null if its cell or one of its clients has not run. */
+/** Computes the ratio that `one` describes. Returns null if `cells` has no results for its workload or clients. */
 function valueOf(one: Comparison, cells: readonly CellResult[]): number | null {
   const cell = cells.find((measured) => appliesTo(one, measured));
   return cell === undefined ? null : ratioIn(cell, ...one.pair, FIGURES[one.figure]);

@@ -84,7 +84,7 @@ export function throughputReport(results: ThroughputFigures): Report {
   };
 }
 
-/** A section with a table. It is left out if the table is empty, as it can be in a partial run. */
+/** Returns the Markdown lines of a section with a table, or no lines if the table is empty, as in a partial run. */
 function section(heading: string, text: string, tableLines: readonly string[]): string[] {
   return tableLines.length === 0 ? [] : ['', heading, '', text, '', ...tableLines];
 }
@@ -151,7 +151,7 @@ function latencyText(rounds: readonly number[]): string {
   return hasFailed ? '**RED**' : `${rough(medianOf(rounds))} (${roughRange(rounds)})`;
 }
 
-/** A table with a row for each cell and a column for each client. Empty rows and columns are left out. */
+/** Returns a Markdown table with a row per workload and a column per client, without empty rows or columns. */
 function columnTable(
   cells: readonly CellResult[],
   all: readonly Column[],

@@ -8,7 +8,10 @@ export const speed: Figure = (run) => run.messagesPerSecond;
 export const processorTime: Figure = (run) => run.steadyCpuMicros;
 export const peakMib: Figure = (run) => run.maxRssBytes / 2 ** 20;
 
-/** The median over the rounds. Null if the client did not run in this cell, and NaN if one of its runs failed. */
+/**
+ * Returns the median of `figure` over the runs of `client` on the workload `cell`. Returns null if the client did not
+ * run, and NaN if one of its runs failed.
+ */
 export function medianIn(cell: CellResult, client: ClientName, figure: Figure): number | null {
   const runs = runsOf(cell, client);
   if (runs === undefined) return null;
@@ -16,7 +19,10 @@ export function medianIn(cell: CellResult, client: ClientName, figure: Figure): 
   return values.length === runs.length ? medianOf(values) : NaN;
 }
 
-/** The first client's median divided by the second's. Null if either did not run, and NaN if a run failed. */
+/**
+ * Returns the median of `figure` for the client `first`, divided by the median for `second`. Returns null if either
+ * client did not run, and NaN if a run failed.
+ */
 export function ratioIn(
   cell: CellResult,
   first: ClientName,

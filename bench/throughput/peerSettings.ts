@@ -1,4 +1,7 @@
-/** The rows of the table "Settings of the other clients": a client, its settings here, and what its own docs advise. */
+/**
+ * The rows of the throughput report's table "Settings of the other clients". Each row has a client's name, the settings
+ * that the benchmark gives it, and what the client's documentation advises.
+ */
 export const PEER_SETTINGS: readonly (readonly [client: string, settings: string, source: string])[] = [
   [
     'Java',

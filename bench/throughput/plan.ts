@@ -12,8 +12,8 @@ function gateClientsIn(cell: Cell): ClientName[] {
 }
 
 function comparedClientsIn(cell: Cell): ClientName[] {
-  // The "peers" benchmark already compares `batches()` with other clients on the workloads in PEER_CELLS. Leave those
-  // clients out here, or each figure would be published twice.
+  // Run no other Kafka clients on the workloads in PEER_CELLS, which include TOPIC_KIND. The "peers" benchmark already
+  // compares `batches()` with them there, so each result would be published twice.
   if (cell.name === TOPIC_KIND.name) return [...gateClientsIn(cell), 'connector-await'];
   if (PEER_CELLS.some(({ name }) => name === cell.name)) return [];
   const names: ClientName[] = [...gateClientsIn(cell), ...clientsWithRatioIn(cell), 'franz-go'];
@@ -41,8 +41,8 @@ export function clientsIn(
 }
 
 /**
- * Caps a client at MIN_ROUNDS rounds, because some clients take minutes per round. The connector and franz-go are
- * exempt, because comparing them needs more rounds. No cap applies if `rounds` is set.
+ * Returns `client` limited to MIN_ROUNDS runs, because some clients take minutes per run. The connector and franz-go
+ * are not limited, because comparing them needs more runs. No client is limited if --rounds was given.
  */
 export function withMaxRounds(client: Client, rounds: BenchOptions['rounds']): Client {
   const needsAll = rounds !== null || client.program === 'connector' || client.program === 'go';

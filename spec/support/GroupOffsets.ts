@@ -18,7 +18,7 @@ export class GroupOffsets {
   readonly #brokers: readonly BrokerAddress[];
   readonly #group: string;
 
-  /** @param brokers - the running brokers, or some of them */
+  /** @param brokers - the brokers to ask for the group's coordinator; any subset of the running brokers will do */
   constructor(brokers: readonly BrokerAddress[], group: string) {
     this.#brokers = brokers;
     this.#group = group;

@@ -20,7 +20,7 @@ export class NodeSights implements AsyncDisposable {
   readonly #stopping = new AbortController();
   readonly #looking: Promise<void>;
 
-  /** @param onLook - called before each request */
+  /** @param onLook - called before each request that checks whether the znode exists */
   constructor(admin: ZookeeperAdmin, path: string, onLook: () => void = () => undefined) {
     this.#looking = this.#run(admin, path, onLook);
     this.#looking.catch(() => undefined); // disposing of this object rethrows the error

@@ -12,7 +12,7 @@ import { waitFor } from './waitFor';
 const LIMIT_MS = 90_000;
 
 export interface ReaderOptions {
-  /** Default: a separate group for each topic. */
+  /** The group id. Default: `group-TOPIC`, so that each topic has its own group. */
   readonly group?: string;
   readonly properties?: Partial<ConnectorConfig>;
   readonly codecs?: Partial<Codecs>;
@@ -25,14 +25,14 @@ export interface Reader extends AsyncDisposable {
   /** Resolves with the messages once `count` of them have been read. Rejects if more than `count` have been read. */
   untilRead(count: number): Promise<readonly Message[]>;
   untilErrors(count: number): Promise<ReadOn['errors']>;
-  /** Resolves when the member reports `end` as both its position and the partition's high watermark. */
+  /** Resolves when the member's next offset and the high watermark of its first partition both equal `end`. */
   untilAtEnd(end: number): Promise<void>;
 }
 
 /** Runs a single real broker and JVM producers of the same Kafka release, for specs that check individual messages. */
 export class OneBroker implements AsyncDisposable {
   readonly cluster: RealCluster;
-  /** The specs' own producer. It looks up offsets, and can write data that no correct producer would send. */
+  /** A producer written for the specs. It looks up offsets, and can write data that no correct producer would send. */
   readonly asking: Producer;
   readonly zookeeper: ZookeeperAdmin;
   /** The JVM producers, keyed by the JSON of their options. */
@@ -75,7 +75,7 @@ export class OneBroker implements AsyncDisposable {
     return producer;
   }
 
-  /** Starts a member that is alone in its group, without reading its stream. */
+  /** Starts a connector that subscribes to `topic` as the only member of its group. Nothing reads its stream yet. */
   member(topic: string, { group = `group-${topic}`, ...options }: ReaderOptions = {}): Promise<LocalMember> {
     const { zookeeperConnect } = this.cluster;
     const topics = { [topic]: 1 };
@@ -92,7 +92,7 @@ export class OneBroker implements AsyncDisposable {
     return node?.data == null ? null : Number(node.data.toString());
   }
 
-  /** Stores an offset for partition 0 in ZooKeeper, so that the group starts to read there. */
+  /** Commits `nextOffset` for partition 0 of `topic` in ZooKeeper, so that `group` starts to read at that offset. */
   async store(topic: string, nextOffset: number, group = `group-${topic}`): Promise<void> {
     const parent = `/consumers/${group}/offsets/${topic}`;
     await this.zookeeper.mkdirp(parent);

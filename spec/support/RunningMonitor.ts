@@ -12,10 +12,10 @@ export interface Reply {
   readonly body: string;
 }
 
-/** The server-sent events that one client, acting as a browser page, has received from the monitor. */
+/** The server-sent events that a simulated browser page has received from `zkconsumer monitor`. */
 export interface EventFeed extends Disposable {
   readonly received: { readonly [Name in keyof Events]: Events[Name][] };
-  /** Waits until the latest event with this name satisfies `isRight`, and resolves with its data. */
+  /** Waits until the latest event of the type `name` satisfies `isRight`, and resolves with its data. */
   until<Name extends keyof Events>(
     name: Name,
     isRight?: (data: Events[Name]) => boolean,
@@ -55,7 +55,7 @@ export class RunningMonitor implements AsyncDisposable {
     return JSON.parse((await this.request(path)).body) as T;
   }
 
-  /** Opens the stream of server-sent events for a group's page, or for the list of groups. */
+  /** Opens the stream of server-sent events for the page of `group`, or for the group list if `group` is omitted. */
   async events(group?: string): Promise<EventFeed> {
     const query = group === undefined ? '' : `?${GROUP_PARAMETER}=${encodeURIComponent(group)}`;
     const response = await this.#open(EVENTS_PATH + query, {});

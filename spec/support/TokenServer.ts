@@ -57,7 +57,7 @@ export class TokenServer implements Disposable {
   }
 }
 
-/** Returns the settings with which a Java client gets OAuth tokens from this endpoint (KIP-768). */
+/** Returns the settings with which a Java client gets OAuth tokens from the token endpoint at `url` (KIP-768). */
 export function tokenSettings(url: string, options: string): Record<string, string> {
   const classes = 'org.apache.kafka.common.security.oauthbearer';
   return {

@@ -1,13 +1,13 @@
-/** Blocks the event loop for at least this time. */
+/** Blocks the event loop with a busy loop for at least `ms` milliseconds. */
 export function holdUp(ms: number): void {
   const endMs = performance.now() + ms;
   while (performance.now() < endMs);
 }
 
 /**
- * Measures how long work blocks the event loop, by counting the units of work (calls to `add`) between two turns of the
- * loop. If each unit takes a fixed minimum time, a slower machine can only lower the count, so a spec can assert an
- * upper limit on any machine.
+ * Measures how much work runs without yielding to the event loop. A spec calls `add` for each unit of work, and asserts
+ * an upper limit on `most`. If each unit takes a fixed minimum time and the code under test yields on a time budget,
+ * that limit holds on any machine: a slower one only fits fewer units into a turn.
  */
 export class TurnMeter implements Disposable {
   /** The highest number of `add` calls between two turns of the event loop. */

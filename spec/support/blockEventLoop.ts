@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** Blocks the event loop for this long, like synchronous work, but without using the processor. */
+/** Blocks the event loop for `ms` milliseconds, like synchronous work, but without using the processor. */
 export function blockEventLoop(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -6,7 +6,7 @@ import { partitionOf, type Delivered, type Excuse } from './deliveries';
 const POLL_MS = 5;
 
 interface PartitionHistory {
-  /** The committed offsets seen in ZooKeeper. A gap between two versions means that polling missed a write. */
+  /** The committed offsets that were polled from ZooKeeper. If `version` skips a number, polling missed a commit. */
   readonly stored: { readonly zxid: bigint; readonly version: number; readonly nextOffset: number }[];
   readonly claims: { readonly zxid: bigint; readonly thread: string }[];
 }
@@ -34,9 +34,9 @@ export class ClaimHistory implements AsyncDisposable {
   }
 
   /**
-   * Allows the duplicates that Kafka's Scala consumer causes by reading the stored offset before it claims a partition.
-   * If the previous owner commits between those two steps, the Scala consumer starts at the older offset. The Scala
-   * consumer may also repeat one message that it had already peeked at.
+   * Returns a rule that allows the duplicates caused by the Scala consumer `consumerId`. Kafka's Scala consumer reads a
+   * partition's committed offset before it claims the partition. If the previous owner commits in between, the Scala
+   * consumer starts at the older offset. It may also repeat one message that it had already peeked at.
    */
   readBeforeClaim(consumerId: string): Excuse {
     return (repetition) => {
@@ -56,10 +56,9 @@ export class ClaimHistory implements AsyncDisposable {
   }
 
   /**
-   * Allows the duplicates that a Scala member causes by committing and releasing a partition while its streams are
-   * still reading. A stream that is between `hasNext()` and `next()` then delivers one more message. A stream that has
-   * just taken a chunk of messages from its queue delivers that whole chunk. The partition's next owner starts at the
-   * committed offset, and so delivers those messages again.
+   * Returns a rule that allows the messages that Kafka's Scala consumer (`member`) delivers after it has committed and
+   * released a partition, and that the next owner therefore delivers again. A Scala stream delivers one such message if
+   * it was between `hasNext()` and `next()`, or a whole fetched chunk if it had just dequeued that chunk.
    */
   deliveredAfterRelease(member: ScalaMember): Excuse {
     const { consumerId } = member;

@@ -25,15 +25,15 @@ export interface Repetition extends TopicPartition {
   readonly by: readonly string[];
 }
 
-/** An allowed cause of duplicates. Returns how many of the additional deliveries of a message it explains. */
+/** A rule that allows duplicates with a known cause. Returns how many of a message's repeat deliveries it allows. */
 export type Excuse = (repetition: Repetition) => number;
 
 export interface DeliveryReport {
   /** "topic/partition@offset" of each message that was not delivered with the right value. */
   readonly missing: readonly string[];
-  /** The repeated messages that the excuses do not explain. */
+  /** The messages that were delivered more often than the rules in `Expectations.excuses` allow. */
   readonly repeated: readonly Repetition[];
-  /** Deliveries that are out of order, or that were never produced. */
+  /** Describes each delivered message that was out of order, was never produced, or came with two different values. */
   readonly wrong: readonly string[];
   /** "topic/partition" of each partition that was read by more than one member. */
   readonly takenOver: ReadonlySet<string>;
@@ -41,7 +41,10 @@ export interface DeliveryReport {
 
 export interface Expectations {
   readonly excuses?: readonly Excuse[];
-  /** The end offsets by "topic/partition". Set this only if the logs contain nothing but the produced messages. */
+  /**
+   * Each partition's log end offset, by "topic/partition". If set, every lower offset must have been delivered, so set
+   * it only if the partitions contain nothing but the messages passed as `produced`.
+   */
   readonly ends?: ReadonlyMap<string, number> | undefined;
 }
 
