@@ -27,7 +27,10 @@ export function silenceOf(runs: readonly JoinRun[], figure: keyof JoinFigures): 
   return values.length === runs.length ? spreadOf(values) : null;
 }
 
-/** Returns the median, over the runs of `member`, of each run's longest pause during the join. NaN if a run failed. */
+/**
+ * Each run measures the longest pause in a partition's deliveries while a second consumer joins the group. Returns the
+ * median of these pauses for the client library `member`, or NaN if any of its runs failed.
+ */
 function joinMsOf({ runs }: JoinResult, member: MemberName): number {
   return silenceOf(runs[member], 'joinMs')?.median ?? NaN;
 }

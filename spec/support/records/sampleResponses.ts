@@ -14,7 +14,7 @@ export interface Sample {
   readonly response: FetchResponse;
 }
 
-/** A function that writes one kind of sample data to a log, such as gzip batches, and a name for that data. */
+/** One kind of sample data, such as gzip batches: its name, and the function that writes it to a `SampleLog`. */
 type Recipe = readonly [name: string, write: (log: SampleLog, chance: Chance) => void];
 
 const styles = [0, 1, 2, 3, 4];

@@ -207,7 +207,10 @@ function defaultsFirst(facts: readonly string[]): string[] {
   return [...facts.filter(isDefault), ...facts.filter((fact) => !isDefault(fact))];
 }
 
-/** Lists the properties that the client does not need, with one line for each reason. */
+/**
+ * Returns a Markdown list of the Java consumer's properties that this client does not need. Properties that are
+ * unneeded for the same reason share one line, which gives that reason.
+ */
 function notNeeded(): string {
   const namesByReason = new Map<string, string[]>();
   for (const [name, why] of NOT_NEEDED)

@@ -16,8 +16,9 @@ const FETCH_BYTES = 500;
 const LOOPS = ['for await', 'batches', 'forEach', 'forEachBatch'] as const;
 
 /**
- * Adds a final step to the schedule, in which one member reads a backlog. `turn` selects the member's kind of loop, so
- * that a few seeds cover all kinds.
+ * Adds a final step to the schedule, in which one member reads a backlog. `turn` selects the API that the member reads
+ * with, cycling through `LOOPS`. The caller derives `turn` from the schedule's random seed, so that a few seeds cover
+ * all four APIs.
  */
 export function withBacklog(draw: Draw, schedule: Schedule, turn: number): Schedule {
   const [model] = schedule.members;

@@ -176,8 +176,9 @@ const SUSPEND_MS = 100;
 const RESUME_MS = 2_000;
 
 /**
- * Allows a real process to deliver one message or batch when it resumes from a suspension, although the partition has a
- * new owner. The process may have been suspended after it checked its session, but before it called the application.
+ * Allows a member to deliver one message or batch when its process resumes from a suspension, although the partition
+ * has a new owner. The process may have been suspended after it checked its session, but before it called the
+ * application. This does not apply to simulated runs, in which `slackMs` is 0.
  * See docs/reference/delivery.md#lost-session.
  */
 export const resumedProcessDeliversOnce = exception(

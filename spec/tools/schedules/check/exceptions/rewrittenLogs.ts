@@ -57,10 +57,12 @@ export const positionIsInOldLog = exception((_history, log: RewrittenLog, positi
 );
 
 /**
- * Applies when a truncation or recreation cuts the log below the position at which an owner had already started. The
- * checker then treats the owner as having started at the offset of the cut. `positionIsInOldLog` is not enough here,
- * because it misses a start position beyond the last processed message. A member starts at such a position if it gets a
- * partition straight back while it is still processing some of the partition's messages.
+ * Applies when a member starts to read a partition, and a later truncation or topic recreation moves the log's end
+ * below the member's start offset. The checker then treats that new end as the start offset.
+ *
+ * `positionIsInOldLog` recognises only offsets up to the group's first unprocessed message. A member can start beyond
+ * that: if a rebalance gives it the same partition back, it continues where it was, even while earlier messages are
+ * still being processed.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const ownerStartedInOldLog = exception(
