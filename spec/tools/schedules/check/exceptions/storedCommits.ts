@@ -32,20 +32,20 @@ export const higherOffsetStoredDuringCall = exception(
 );
 
 /**
- * Allows `commitOffsets` to resolve without sending a request, if a later, overlapping call asks for a higher offset
- * that is already stored. The two calls are merged, and an offset that is already stored needs no request.
+ * Allows `commitOffsets` to resolve without sending a request, if an overlapping call asks for a higher offset that is
+ * already stored. The two calls are merged, and an offset that is already stored needs no request.
  * See docs/reference/offsets.md#overlapping-commits.
  */
-export const laterCallStoredHigherOffset = exception(
+export const overlappingCallStoredHigherOffset = exception(
   (history, { partition, call, position, current = -1 }: RequestedCommit) =>
     current > position &&
     callsOf(history)
       .filter(isCommit)
       .some(
-        ({ member, id, atMs, request }) =>
+        ({ member, atMs, endMs, request }) =>
           member === call.member &&
-          id > call.id &&
           atMs < call.endMs &&
+          endMs >= call.atMs &&
           request.positions[partition.name] === current,
       ),
 );
