@@ -63,8 +63,10 @@ it('stores nothing for a topic that was recreated while the check of the ownersh
   const identity = new TopicIdentity();
   let isRecreated = false;
   const assertOwned = (): Promise<void> => Promise.resolve().then(() => void (isRecreated = true));
-  const confirmTopics = (): Promise<void> =>
-    Promise.resolve(isRecreated ? identity.report('replaced') : undefined);
+  const confirmTopics = (): Promise<void> => {
+    if (isRecreated) identity.report('replaced');
+    return Promise.resolve();
+  };
   const store = new ZookeeperOffsetStore(fake.session, paths, undefined, assertOwned);
   const errors = await store.write([{ ...at, nextOffset: 17, identity }], { confirmTopics });
   expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
