@@ -56,7 +56,10 @@ it.concurrent.each([
   ['hangs in one call of forEach', 'orders/1 at offset 0'],
 ])('reports a stream that %s', async (how, text) => {
   const gate = new AbortController();
-  const handle = ({ offset }: { offset: number }): unknown => offset === 0 && once(gate.signal, 'abort');
+  const handle = jest.fn(
+    ({ offset }: { offset: number }): unknown =>
+      offset > 0 || gate.signal.aborted || once(gate.signal, 'abort'),
+  );
   await using cluster = await startCluster(SPLIT_ORDERS);
   await using scene = await monitoredMember(cluster, 'zookeeper', { consume: how.includes('await'), handle });
   if (how.includes('forEach')) void scene.member.stream().forEach(handle, { concurrency: 5, order: 'none' });
@@ -79,7 +82,14 @@ it.concurrent.each([
   );
   cluster.addPartitions('orders', 3);
   expect((await atRelease).some(({ since }) => since === problem.since)).toBe(how !== 'has no loop');
+  handle.mockClear();
   gate.abort();
+  if (how.includes('forEach')) {
+    // The rebalance has interrupted the stuck call, so its message is delivered again. Health must hold after that, too.
+    await waitFor(() => handle.mock.calls.some(([{ offset }]) => offset === 0), {
+      description: 'the repeat',
+    });
+  }
   await recovered(scene);
 });
 
