@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util';
 
 import { DemoGroup } from './demo/DemoGroup';
+import { messageOf } from './demo/messageOf';
 import { tellMigration } from './demo/migrationSteps';
 import { tellPage } from './demo/pageSteps';
 import { Screen } from './demo/Screen';
@@ -66,10 +67,6 @@ async function run<Stage extends { stop(): Promise<void> }>(
   }
   // After an interruption, a step may still be waiting for something that will never happen.
   if (process.exitCode !== 0) process.exit();
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 void main();

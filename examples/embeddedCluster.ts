@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 
 import { EmbeddedCluster, type EmbeddedServerAddress } from '../lib/testing';
 import { type ForwardedPort, forwardPort } from './demo/forwardPort';
+import { messageOf } from './demo/messageOf';
 
 const TOPIC = 'orders';
 const PARTITIONS = 4;
@@ -97,10 +98,6 @@ function readArguments(): Ports | 'help' {
     throw new Error(`--${option} must be a whole number from 0 to 65535, not "${text}"`);
   };
   return { 'zookeeper-port': portOf('zookeeper-port'), 'broker-port': portOf('broker-port') };
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 void main().then((code) => {
