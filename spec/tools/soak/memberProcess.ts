@@ -108,7 +108,7 @@ function peakResidentBytes(): number {
 async function figures(): Promise<Figures> {
   gc?.();
   await turn(); // Node reports closed resources in the next turn
-  gc?.(); // also waits until the buffers from the first collection are freed
+  gc?.(); // a second collection waits until the first one's buffers have been freed
   const { rss, heapUsed, arrayBuffers } = process.memoryUsage();
   const queued = connector.metrics()['bytes-queued'];
   const counts = resources.read();

@@ -9,8 +9,8 @@ import { COMPRESSED, createCompressedTopic } from './topics';
 const LOOPS = ['for await', 'batches', 'forEach'] as const;
 const { partitions: streams, setBytes } = COMPRESSED;
 /**
- * A topic with many partitions. `IN_TURNS`, below, makes a single stream read this topic for long enough to get
- * messages from every partition.
+ * A second compressed topic, with many partitions. In the `IN_TURNS` cases, a single stream reads it for long enough to
+ * get messages from every partition.
  */
 const WIDE = { name: 'wide', partitions: 100, setBytes: 16_000_000 } as const;
 const IN_TURNS = { topic: WIDE.name, streams: 1, speed: 1_000_000, bytes: 25_000_000 } as const;

@@ -27,8 +27,8 @@ export interface Trend {
 }
 
 /**
- * Reports for each measurement, such as heap size, whether it has grown. It drops the warm-up samples, and compares the
- * median of the first third of the rest with the median of the last third.
+ * Reports for each measurement, such as heap size, whether it has grown. After dropping the warm-up samples, it
+ * compares the median of the first third of the samples with the median of the last third.
  */
 export function trendsOf(samples: readonly Figures[]): Trend[] {
   const settled = samples.slice(Math.ceil(samples.length * WARM_UP));

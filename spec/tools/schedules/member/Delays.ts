@@ -6,9 +6,9 @@ import { LATE_KEY, LONG_DELAY_MS } from '../plan/Schedule';
 import type { Recorder } from './recordEvents';
 
 /**
- * The upper bounds for a message's random delay; one of them is picked for each message. 3 s lets a delay outlast the
- * time that a rebalance waits for running handlers (the drain timeout, at most 2 s in runs with random faults). Yet 3 s
- * is shorter than the time that the group gets to recover after the faults.
+ * The upper bounds for a message's random delay. Each delayed message gets one of them. The larger bound exceeds the
+ * drain timeout (at most 2 s in runs with random faults), so a delay can outlast a rebalance's wait for running
+ * handlers. It is still shorter than the time that the group gets to recover after the faults.
  */
 const LONGEST_DELAYS_MS = [300, 3_000];
 
@@ -45,7 +45,8 @@ export class Delays {
     }
     const delayMs = isLate ? LONG_DELAY_MS : this.#draw.number(this.#draw.one(LONGEST_DELAYS_MS));
     this.#record({ type: 'delayed', partition: keyOf(raw), offset: raw.offset, untilMs: nowMs() + delayMs });
-    // Add 1 ms, because `Date.now()` rounds down and the history's clock does not.
+    // Add 1 ms, because `Date.now()` rounds down and `nowMs()` does not. Otherwise the message could be delivered just
+    // before the recorded `untilMs`.
     const dueMs = Date.now() + delayMs + 1;
     this.#dueTimes.set(key, dueMs);
     return dueMs;

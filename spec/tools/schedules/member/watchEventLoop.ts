@@ -16,7 +16,7 @@ const FRAMES = 12;
 const realSetInterval = setInterval;
 
 interface Watch {
-  /** Counts turns of the event loop. */
+  /** A counter that a timer in the main thread increments. It stands still while the event loop is blocked. */
   readonly turns: Int32Array;
   readonly limitMs: number;
   readonly lookMs: number;

@@ -13,7 +13,10 @@ import type { Protocol } from './Protocol';
  * up to this long. They may therefore arrive after frames that were sent later on a new connection.
  */
 export const RESEND_MS = 500;
-/** How long a coordinator tries to replicate a commit: the default of `offsets.commit.timeout.ms`. */
+/**
+ * How long a stale coordinator takes to fail a commit that it cannot replicate: the default of
+ * `offsets.commit.timeout.ms`.
+ */
 const REPLICATION_MS = 5_000;
 
 export interface ConnectionOptions {

@@ -12,7 +12,9 @@ import { kafkaProtocol } from './kafkaProtocol';
 import type { Routes } from './redirect';
 import { zookeeperProtocol } from './zookeeperProtocol';
 
-/** The network of one member: a proxy for each server, so that a fault can hit this member alone. */
+/**
+ * Routes one member's connections through its own proxies, one per server, so that a fault can hit only that member.
+ */
 export class Gateway {
   /**
    * If set, the proxy for the broker with the id `broker` imitates a stale coordinator: one that is cut off from its

@@ -73,9 +73,9 @@ export const kafkaProtocol: Protocol = {
     const request = new KafkaRequest(frame);
     const errors = request.api && ERRORS[request.api];
     if (errors === undefined) return null;
-    // Also inject FENCED_MEMBER_EPOCH, but only if the heartbeat's epoch is positive, which excludes joining members
-    // (epoch 0) and leaving members (negative epoch). A real coordinator never sends this error to a leaving member. It
-    // does send it to a member that has missed two responses, and keeps that member in the group.
+    // Also inject FENCED_MEMBER_EPOCH, unless the member is joining (epoch 0) or leaving (negative epoch). A real
+    // coordinator never sends this error to a leaving member. The injected error leaves the member in the group. That
+    // is realistic: a coordinator also fences a member that has missed two responses, without removing it.
     const mayBeFenced = (request.as('ConsumerGroupHeartbeat')?.memberEpoch ?? 0) > 0;
     return request.refusal(errorCodeOf(draw.one(mayBeFenced ? [...errors, 'FENCED_MEMBER_EPOCH'] : errors)));
   },

@@ -3,7 +3,7 @@ import type { MigrationState } from '../check/History';
 import type { Protocol } from './Protocol';
 
 const [CREATE, DELETE, SET_DATA, MULTI] = [1, 2, 5, 14];
-/** SYSTEM_ERROR, CONNECTION_LOSS, OPERATION_TIMEOUT and SESSION_MOVED. */
+/** The error codes to inject: SYSTEM_ERROR, CONNECTION_LOSS, OPERATION_TIMEOUT and SESSION_MOVED. */
 const ERRORS = [-1, -4, -7, -118];
 /** The byte position of the error code in a response, after the request's xid and a zxid. */
 const ERROR_AT = 12;

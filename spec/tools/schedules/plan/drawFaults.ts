@@ -88,9 +88,9 @@ export function drawFaults(
       settings: { ...drawn.settings, ...(id !== undefined && { 'group.instance.id': id }) },
     };
     live.set(plan.name, plan);
-    // A new member may take the place of one that has left or was killed. With the classic protocol, `replaces` has the
-    // old member's process killed before the new one starts. With `group.protocol=consumer`, that is not needed,
-    // because the coordinator makes the new member wait.
+    // The new member may take the place of one that has left or was killed. If the old member used the classic
+    // protocol, set `replaces`, which ensures that its process has ended before the new one starts. With
+    // `group.protocol=consumer`, the coordinator itself makes the new member wait.
     return {
       kind: 'join',
       member: plan.name,

@@ -54,8 +54,8 @@ function drawCommands(draw: Draw, start: Start): Fault[] {
       waitMs: kind !== 'finish' && draw.chance(0.3) ? group.sessionMs : null,
       isKilled: draw.chance(kind === 'finish' ? 0.5 : 0.15),
       startMs,
-      // If `isKilled` is set, the command is killed after `forMs`. The upper bound is about the time that a command
-      // needs to finish.
+      // If `isKilled` is set, the command is killed after `forMs`. Draw a time of up to about one command's duration,
+      // so that the kill usually interrupts the command.
       forMs: draw.number(10 + 40 * frameMs),
       ...(trigger && { trigger }),
     });

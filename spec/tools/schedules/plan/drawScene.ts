@@ -65,9 +65,9 @@ const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
 const LOOP_CYCLE = 13;
 
 /**
- * Seeds that get no scene from `LOOP_KINDS` cycle through these remaining scenes. A run may play only every nth seed,
- * where n is the `step` of a `Series` in scheduleOf.ts. Keep the length of this list coprime with every such step, so
- * that those runs still cover every scene.
+ * The scenes that are not in `LOOP_KINDS`. All other seeds cycle through this list. A run may play only every nth seed
+ * (see `Series` in scheduleOf.ts). Keep the length of this list coprime with every such n, so that the run still covers
+ * every scene.
  */
 const KINDS = (Object.keys(CASTS) as Scene['kind'][]).filter((kind) => !LOOP_KINDS.includes(kind));
 
@@ -157,8 +157,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
     expectsTimestamps: isSince(kafka, '0.10.2'),
     settings,
   };
-  // Some scenes must have only one member, because a partition may have no committed offset. If a second member took
-  // over that partition, it would not know how far the first member had read.
+  // Use only one member if a partition may have no committed offset. A second member that took over such a partition
+  // would not know how far the first member had read.
   const mayBeTwo =
     !isManual && name !== 'alone' && kind !== 'empty ZooKeeper' && kind !== 'replay' && !isQuiet;
   const size = mayBeTwo ? draw.between(1, 2) : 1;

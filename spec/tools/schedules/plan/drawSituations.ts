@@ -90,8 +90,9 @@ export function withDelays(draw: Draw, schedule: Schedule): Schedule {
 }
 
 /**
- * Makes the first messages at least 15 minutes old when the members start. Members use message timestamps to tell
- * whether a partition is older than their group, and 15 minutes exceeds the margin that they allow for clock skew.
+ * Makes the first messages at least 15 minutes old when the members start, so that the partitions are clearly older
+ * than the group. Members judge a partition's age by its message timestamps, and allow less than 15 minutes for clock
+ * skew.
  */
 export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };

@@ -7,7 +7,10 @@ import type { MemberPlan, Schedule } from './Schedule';
  */
 export const BACKLOG_TOPIC = 'backlog';
 const IDLE_TOPIC = 'idle';
-/** The size of each partition's backlog. `readMs` is long enough for the slowest kind of loop to read everything. */
+/**
+ * Each partition's backlog is `writes` times `messagesPerWrite` messages. `readMs` is how long the member gets to read
+ * it, which is enough for the slowest kind of loop.
+ */
 export const BACKLOG = { writes: 40, messagesPerWrite: 5, readMs: 12_000 };
 /** At most this many messages fit into `FETCH_BYTES`. */
 export const MESSAGES_PER_FETCH = 15;

@@ -192,7 +192,8 @@ export class Player {
       await this.#apply(fault, () => delay(fault.forMs, this.#healing.signal));
       if (!('member' in fault)) await this.#world.servers.untilRecovered();
     };
-    // Deleting an owner node needs a running ZooKeeper, so that fault waits in the queue of the servers' faults.
+    // Faults that hit a member run at once, and server faults are queued. Deleting an owner node is queued too, because
+    // it must not overlap with a ZooKeeper restart.
     await ('member' in fault && fault.kind !== 'delete owner node' ? play() : this.#serverFaults.add(play));
     this.#journal.record({ type: 'fault over', id });
   }
@@ -298,7 +299,7 @@ export class Player {
     if (known > 0) await cluster.addPartitions(topic, partitions);
     else await cluster.createTopic(topic, { partitions, replicas: BROKERS.length });
     this.#load.topics.set(topic, partitions);
-    // Like any other write, this one may fail while a partition on real brokers has no leader.
+    // Ignore errors, because on real brokers a write can fail while the partition has no leader.
     for (const n of added) await this.#load.write(topic, n, FIRST_MESSAGES).catch(() => undefined);
   }
 

@@ -125,7 +125,7 @@ async function groupAtCoordinator(servers: Servers): Promise<GroupState> {
   };
 }
 
-/** Describes a group that uses Kafka 4's protocol. Resolves with null if it is a classic group at the moment. */
+/** Describes a group that uses `group.protocol=consumer`. Resolves with null if it is a classic group at the moment. */
 async function convertedGroup(servers: Servers): Promise<GroupState | null> {
   const body = new ByteWriter().noTags().compactLength(1).compactString(GROUP).int8(0).noTags().toBuffer();
   const read = (response: ByteReader) => {

@@ -30,8 +30,9 @@ const OLD_MESSAGES = 5;
 /** How long a fetch can be in flight: the larger default of `fetch.wait.max.ms`, plus network latency. */
 const LONGEST_FETCH_MS = 600;
 /**
- * A member commits unchanged offsets again to keep them from expiring. For a partition that is still delivering
- * messages, the member first waits this long. The scene "other client" waits longer, to trigger such a commit.
+ * How long a member waits before it renews the offset of a partition that is still delivering messages. To renew an
+ * offset is to commit it again unchanged, so that it does not expire. The scene "other client" waits longer than this,
+ * to trigger such a renewal.
  */
 const PATIENCE_MS = 15 * 60_000;
 
@@ -106,8 +107,8 @@ async function replay(stage: Stage): Promise<void> {
   const [first] = stage.live;
   const joinedMs = nowMs();
   stage.join();
-  // With Kafka 4's protocol, a member that keeps its partitions does not rebalance. So also stop waiting when the new
-  // member starts to read.
+  // With `group.protocol=consumer`, the first member does not rebalance if it keeps its partitions. So also stop
+  // waiting when the new member starts to read.
   await stage.until('the rebalance has begun', (history) =>
     history
       .all('attempt', 'reading')
@@ -145,8 +146,8 @@ async function offsetsDeletedInAStop(stage: Stage): Promise<void> {
 
 /**
  * The members read a topic and then remove their streams for it. An operator deletes the group's offsets for the topic,
- * and the members add the streams again. In about 70% of seeds, the scene begins by creating the topic while the
- * members are already running, so that their first read starts at its first message.
+ * and the members add the streams again. In about 70% of seeds, the topic is created while the members are already
+ * running, so that they read it from the beginning.
  */
 async function offsetsDeletedInARun(stage: Stage): Promise<void> {
   if (stage.draw.chance(0.3)) await begin(stage);

@@ -17,7 +17,7 @@ const ZOOKEEPER_OF = '3.9.1';
 const [ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS] = [43, 45];
 const WAIT = { timeoutMs: 90_000, intervalMs: 300 };
 
-/** Real brokers in KRaft mode, and a ZooKeeper that only the members use. */
+/** Starts real brokers in KRaft mode, and a ZooKeeper that only the members use. */
 export async function kraftServers({ group, zookeepers }: Schedule): Promise<Servers> {
   const ensemble = await RealCluster.start({ kafka: ZOOKEEPER_OF, zookeepers, brokers: 0 });
   const cluster = await KraftCluster.start({

@@ -2,8 +2,8 @@ import { nowMs, STALL_MS, type Stall } from '../check/History';
 
 const LOOK_MS = 25;
 /**
- * `watchStalls` compares the total duration of this many consecutive timer intervals with `STALL_MS`. A test proxy
- * needs this many event loop turns to forward a request and its response, so their delays add up.
+ * How many consecutive timer intervals are added up and compared with `STALL_MS`. A test proxy needs this many event
+ * loop turns to forward a request and its response, so several short delays can amount to one stall.
  */
 const TURNS = 4;
 

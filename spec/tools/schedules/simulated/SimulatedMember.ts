@@ -55,7 +55,7 @@ export class SimulatedMember implements MemberProcess {
 
   async #run(record: Recorder): Promise<void> {
     this.remains = await this.#program.run();
-    await sleep(1); // for callbacks that are already due
+    await sleep(1); // lets callbacks that are already due run before the leak check
     for (const { description } of this.#process.handles) record({ type: 'leftover', what: description });
     if (this.#process.emitter.listenerCount('exit') > 0)
       record({ type: 'leftover', what: 'an exit listener' });

@@ -15,7 +15,7 @@ export interface SocketOptions {
   readonly onread?: OnReadOpts | undefined;
 }
 
-/** One end of a TCP connection in memory, with as much of `net.Socket` as clients and servers here use. */
+/** One end of an in-memory TCP connection. Implements only the parts of `net.Socket` that this project uses. */
 export class SimulatedSocket extends EventEmitter implements Handle {
   readonly description = 'an open socket';
   readonly remoteAddress = HOST;

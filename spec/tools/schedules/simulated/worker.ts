@@ -1,4 +1,7 @@
-/** Plays seeds on embedded servers. Clock, sockets and random numbers are simulated, so a seed always has the same history. */
+/**
+ * A worker process that plays seeds on embedded servers. The clock, sockets and random numbers are simulated, so a seed
+ * always produces the same events.
+ */
 import crypto from 'node:crypto';
 import dns from 'node:dns';
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
