@@ -14,8 +14,9 @@ export const GO_CLIENT = path.join(__dirname, 'build', 'franz-go');
 
 const CONFLUENT = '@confluentinc/kafka-javascript';
 /**
- * The installed version of Confluent's client, or null if it is missing. That client must be installed by hand. If
- * package.json listed it, `npm ci` would compile all of librdkafka on any machine that cannot reach GitHub.
+ * The installed version of Confluent's client, or null if it is missing. That client must be installed by hand, because
+ * it downloads a prebuilt binary from GitHub. If package.json listed it, `npm ci` would compile all of librdkafka on
+ * any machine that cannot reach GitHub.
  */
 export const CONFLUENT_VERSION = installedVersion(CONFLUENT);
 

@@ -21,7 +21,7 @@ const LOW_AT = 13;
  */
 export class Measure {
   messages = 0;
-  /** Number of messages in the topic. */
+  /** The number of messages that the client must read. */
   readonly #target: number;
   readonly #profileFile: string | null;
   /**

@@ -36,7 +36,7 @@ export interface Job extends Manner {
   readonly partitions: number;
   /** The group id, which is new for each run. */
   readonly group: string;
-  /** Number of messages in the topic. */
+  /** The number of messages that the client must read, not counting warm-up messages. */
   readonly messages: number;
   /**
    * Whether the run has live traffic: the client starts at the end of the topic and reads messages as they are

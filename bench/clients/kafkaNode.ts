@@ -4,10 +4,10 @@ import { onFirstResponse } from './firstResponse';
 import { failAndExit, readJob, reportAndExit } from './job';
 import { Measure } from './Measure';
 
-/** kafka-node runs with its default settings, except that it delivers values as buffers, like the other clients. */
 const job = readJob();
 const measure = new Measure(job);
 onFirstResponse(() => measure.begin());
+/** kafka-node runs with its default settings, except that it delivers values as buffers, like the other clients. */
 const group = new ConsumerGroup(
   {
     kafkaHost: `${job.broker.host}:${job.broker.port}`,

@@ -1,7 +1,7 @@
 /**
  * Measures the CPU overhead of metrics. One connector reads a topic repeatedly, with metrics collection switched on and
- * off at run time, and the CPU times are printed. Two separate builds cannot be compared instead, because V8 would
- * optimize them so differently that the overhead would be lost in the noise.
+ * off at run time, and the CPU times are printed. Comparing a build with metrics to a build without would not work: V8
+ * would optimize the two so differently that the overhead would be lost in the noise.
  */
 import { Registry } from 'prom-client';
 
@@ -82,8 +82,8 @@ async function main({
   let unscrapedMs = 0;
   for (let round = -WARM_UPS; round < rounds; round += 1) {
     const ns = { on: 0, off: 0 };
-    // Randomize whether metrics are on or off first. With a fixed order, garbage collections could always fall into the
-    // same one of the two measurements.
+    // Randomize whether metrics are on or off first. With a fixed order, garbage collection could hit the same side in
+    // every round and bias the result.
     for (const side of Math.random() < 0.5 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
       isOn = side === 'on';
       const [before, startedMs] = [process.cpuUsage(), performance.now()];

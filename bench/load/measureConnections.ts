@@ -30,7 +30,8 @@ export async function measureConnections(surroundings: LoadSurroundings): Promis
   };
   try {
     for (const { client, member } of members) await cluster.untilFetching(member, client);
-    // A client may open a connection for its first commit, heartbeat or metadata refresh.
+    // Let the clients settle. Connections that they open for their first commit, heartbeat or metadata refresh belong
+    // to joining, and must not be counted in the steady state.
     await delay(2 * LOAD.settleMs);
     const toJoin = clients.map((client) =>
       servers.brokers.map(({ id }) => {
@@ -41,7 +42,8 @@ export async function measureConnections(surroundings: LoadSurroundings): Promis
     );
     const steady = await openedInWindow();
     await servers.stopBroker(2);
-    await delay(2 * LOAD.settleMs); // the coordinator may have moved
+    // The stopped broker may have been a group's coordinator. Let the clients connect to the new one before counting.
+    await delay(2 * LOAD.settleMs);
     const withoutLeader = await openedInWindow();
     return clients.map((client, at) => ({
       client,

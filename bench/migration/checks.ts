@@ -13,7 +13,10 @@ export function migrationChecksOf(groups: MigrationRuns): Check[] {
   return [...silences, ...deliveryChecksOf(groups)];
 }
 
-/** Checks that no message was repeated or lost. Unlike the other checks, these do not depend on the machine's speed. */
+/**
+ * Checks that no message was repeated or lost. A lost message fails the whole run, which makes `value` NaN. Unlike the
+ * other checks, these do not depend on the machine's speed.
+ */
 export function deliveryChecksOf(groups: MigrationRuns): Check[] {
   return STORES.map((store) => ({
     title: `Offsets in ${STORE_TITLES[store]}: repeated messages, in both directions`,

@@ -6,12 +6,16 @@ import { LABELS, OURS } from './plan';
 
 export const CHART_FILE = 'latest.svg';
 
-/** The chart's layout, in pixels. Each line of a column has a label, a bar and a figure. */
+/**
+ * The chart's layout, in pixels. `line` is the height of one client's row. `label`, `bar` and `figure` are the widths
+ * of the row's three parts.
+ */
 const SIZE = { margin: 20, top: 62, line: 17, label: 175, bar: 170, figure: 115 } as const;
 const COLUMN = SIZE.label + SIZE.bar + SIZE.figure;
 
 /**
- * The chart draws its own background, because the page that embeds it may not follow the browser's light or dark theme.
+ * The text color follows the browser's light or dark theme, but the page that embeds the chart may not. So the chart
+ * draws its own background, which keeps the text readable.
  */
 const STYLE = `
 text { font: 12px system-ui, sans-serif; fill: #1f2328 }

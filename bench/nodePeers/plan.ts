@@ -3,8 +3,8 @@ import type { Settings } from '../clients/job';
 import type { ClientName } from '../clientTable';
 
 /**
- * The workloads of the "peers" benchmark, which compares this package with other Kafka clients. They use only
- * uncompressed topics, because some Node clients need minutes to read each topic.
+ * The workloads of the "peers" benchmark, which compares this package with other Kafka clients. Some Node clients need
+ * minutes per topic, so compressed topics are left out to keep the run short.
  */
 export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
 

@@ -29,9 +29,9 @@ export function meanRatioOf(pairs: readonly Pair[], figure: Figure): Ratio | nul
 }
 
 /**
- * Divides each `now` value by the `before` value of the same round, so that only back-to-back runs are compared. A
- * ratio of medians would not ensure that. Returns the geometric mean of these ratios, taken first within each workload
- * in `cells` and then across the workloads.
+ * Divides each `now` value by the `before` value of the same round. Returns the geometric mean of these ratios, taken
+ * first within each workload in `cells` and then across the workloads. Unlike a ratio of medians, this compares only
+ * runs that were made back to back.
  */
 export function pairedRatioOf(cells: readonly Sides<number>[]): Ratio {
   const logs = cells.map(({ before, now }) =>

@@ -104,8 +104,8 @@ export class ChangingGroup {
     await change();
     await delay(Math.max(0, fromMs + TIMING.watchMs - Date.now()));
     for (let period = 0; period < MAX_PERIODS; period++) {
-      // For a baseline ("calm"), measure delays for as long again as the join or leave was observed. Both periods must
-      // be equally long, because a longer period tends to have a higher maximum delay.
+      // Now measure the baseline ("calm") delays. This period must be as long as the one in which the join or leave was
+      // observed, because a longer period tends to have a higher maximum delay.
       const calmMs = Date.now();
       const toMs = calmMs + (calmMs - fromMs);
       await delay(toMs - calmMs);
@@ -130,7 +130,10 @@ export class ChangingGroup {
     await delay((phase * heartbeatMs - passedMs + heartbeatMs) % heartbeatMs);
   }
 
-  /** Waits until each partition has delivered the messages that were sent before `timeMs`. */
+  /**
+   * Waits until each partition has delivered the messages that were sent before `timeMs`. A partition gets one message
+   * every `loadIntervalMs * slices`, so the last of those messages may have been sent that much earlier.
+   */
   #untilAllRead(timeMs: number): Promise<void> {
     return this.#members.untilAllDeliver(timeMs - TIMING.loadIntervalMs * TIMING.slices);
   }

@@ -1,13 +1,13 @@
 /**
  * The consumer groups that run on a ZooKeeper-based cluster, in the order in which they are measured. The first group
- * also warms up the broker, so it is 'zookeeper-eager', which has no pass/fail limit. 'java' runs last, when the
+ * runs on a cold broker, so 'zookeeper-eager' goes first: it has no pass/fail limit. 'java' runs last, when the
  * broker's coordinator code is already JIT-compiled.
  */
 export const CLASSIC_GROUPS = ['zookeeper-eager', 'zookeeper-cooperative', 'coordinator', 'java'] as const;
 /**
  * The consumer groups with `group.protocol=consumer`, which run on a KRaft broker. The Java client's group runs first
- * and warms up the broker. A cold broker does not skew the only Java result that is checked, the pause of partitions
- * that change their owner, because that pause depends on the heartbeat interval.
+ * and warms up the broker. This does not skew the checks, which use only one Java result: the pause of partitions that
+ * change their owner. That pause depends on the heartbeat interval, not on the broker's speed.
  */
 export const CONSUMER_GROUPS = ['java-consumer', 'consumer'] as const;
 export const GROUP_NAMES = [...CLASSIC_GROUPS, ...CONSUMER_GROUPS] as const;

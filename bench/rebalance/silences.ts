@@ -64,8 +64,8 @@ export function silencesOf(readings: readonly Reading[], { fromMs, calmMs, toMs 
 }
 
 /**
- * Computes the longest delivery delays over all partitions, for a change to a group that pauses every partition, even
- * those that keep their owner. Throws if messages were skipped.
+ * Computes the longest delivery delays over all partitions, whether or not they keep their owner. Used for changes that
+ * pause every partition, such as a migration between ZooKeeper and a coordinator. Throws if messages were skipped.
  */
 export function groupSilencesOf(
   readings: readonly Reading[],
