@@ -17,8 +17,8 @@ export function realMs(): number {
  * busy machine could expire a short session that a test needs to keep alive. The patch applies to the tests of the
  * current file or describe block. It is skipped with real servers, which have their own clocks.
  *
- * A test can cause a stall with the helper `blockEventLoop`, which sleeps. The helper `holdUp` causes no stall, because
- * its busy loop keeps reading the clock.
+ * A stall is detected as a long gap between two readings of the clock. So blocking the thread with the helper
+ * `blockEventLoop` counts as a stall. The busy loop of `holdUp` (TurnMeter.ts) does not, as it keeps reading the clock.
  *
  * Call this after `useCluster`, so that the cluster has stopped before the clocks jump back to the real time.
  */

@@ -24,7 +24,7 @@ export interface RunningCommand extends Printed {
   stop(): Promise<number>;
 }
 
-/** Starts `zkconsumer` in this process. If `line` is a string, it is split into arguments at each space. */
+/** Starts the `zkconsumer` CLI in this process. If `line` is a string, it is split into arguments at each space. */
 export function startZkconsumer(
   line: string | readonly string[],
   options: { isTTY?: boolean; columns?: number; stdin?: Readable; stdout?: Writable } = {},

@@ -92,6 +92,7 @@ export class KafkaTap implements AsyncDisposable {
   /**
    * @param target - The broker's address. If the broker is not running yet, omit this and set `proxy.target` later.
    * @param clients - A client id prefix. The tap records requests and injects faults only for clients that match it.
+   *   The exceptions are `hold`, `delay`, `drop` and `dropsApiVersions`, which ignore the prefix.
    */
   static async start(target: ServerAddress = { host: HOST, port: 0 }, clients = ''): Promise<KafkaTap> {
     const tap = new KafkaTap(target, clients);
@@ -99,7 +100,7 @@ export class KafkaTap implements AsyncDisposable {
     return tap;
   }
 
-  /** Returns the requests of `api` recorded so far. If `clientId` is given, only that client's requests are returned. */
+  /** Returns the requests of `api` recorded so far. If `clientId` is given, returns only that client's requests. */
   requests<A extends ApiName>(api: A, clientId?: string): Fields<A>[] {
     return this.#seen.flatMap(({ request }) => {
       const fields = matches({ api, clientId }, request) ? request.as(api) : null;
@@ -121,8 +122,8 @@ export class KafkaTap implements AsyncDisposable {
   }
 
   /**
-   * Lists the partitions that the client `clientId` has fetched, as one sorted string per connection, such as "t/0
-   * t/1". Closed connections are included only if `which` is 'all'.
+   * Lists the partitions that the client `clientId` has fetched, as one sorted string per connection, such as
+   * "t/0 t/1". Closed connections are included only if `which` is 'all'.
    */
   fetchersOf(clientId: string, which: 'open' | 'all' = 'open'): string[] {
     const fetched = new Map<Link, Set<string>>();

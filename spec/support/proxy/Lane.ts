@@ -16,7 +16,7 @@ export class Lane {
     if (this.#waiting.length === 1) this.flush();
   }
 
-  /** Delivers the queued data in `ms` milliseconds, as if TCP had retransmitted it. */
+  /** Schedules a `flush` in `ms` milliseconds, unless the queue is empty or a flush is already scheduled. */
   resumeIn(ms: number): void {
     if (this.#waiting.length === 0) return;
     this.#timer ??= setTimeout(() => {

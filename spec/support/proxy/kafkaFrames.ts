@@ -49,7 +49,7 @@ function withTopicNames<M extends object>(message: M): M {
 export class KafkaRequest {
   readonly frame: Buffer;
   readonly header: RequestHeader;
-  /** The name of the request's API; undefined for requests that only brokers send to each other. */
+  /** The name of the request's API. Undefined if `HANDLERS` lacks the API, as for SASL and inter-broker requests. */
   readonly api: ApiName | undefined;
   readonly #body: Buffer;
   #fields: unknown;

@@ -115,8 +115,8 @@ function checkEntry(entry: Buffer, context: BatchContext): void {
 }
 
 /**
- * Estimates the last offset of a batch whose checksum is wrong, so that its header may be corrupt. The estimate is the
- * lowest of these values:
+ * Estimates the last offset of a batch whose checksum is wrong. The header of such a batch may be corrupt, so the
+ * estimate is the lowest of these values:
  *
  * - `stated`, the last offset according to the header.
  * - The offset just before the next message or batch.

@@ -57,7 +57,7 @@ export interface ReferenceOptions {
   readonly maxInflatedBytes: number;
   /** The aborted transactions, whose records are skipped. */
   readonly aborted: readonly AbortedTransaction[];
-  /** Decompresses zstd frames with entropy coding. */
+  /** Decompresses the zstd frames that the specs' own simple zstd reader cannot, such as those with entropy coding. */
   readonly zstd: ZstdReader;
 }
 

@@ -63,8 +63,10 @@ function timeOf(own: bigint | null, isAppend: boolean, wrapper: TimeOfWrapper | 
 
 /**
  * Splits the decompressed value of a wrapper message into its inner messages, and returns them with absolute offsets.
- * In format 1, the stored offsets are relative, so all are shifted by the amount that gives the last message the
- * wrapper's offset. In format 0, or if the wrapper's offset is 0, they are already absolute.
+ *
+ * In format 1, the stored offsets are relative, and the wrapper has the absolute offset of the last message. For
+ * example, 0, 1 and 2 in a wrapper at offset 12 become 10, 11 and 12. In format 0, or if the wrapper's offset is 0, the
+ * stored offsets are already absolute.
  */
 export function readInnerSet(
   bytes: Buffer,

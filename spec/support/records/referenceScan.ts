@@ -36,9 +36,10 @@ export function scanByReference(bytes: Buffer): ReferenceScan {
 }
 
 /**
- * Returns the last offset of `batch`, normally as stated in its header. `rest` holds the bytes after the batch. If the
- * batch's checksum is wrong, and the stated offset is invalid or not below the first offset in `rest`, the batch is
- * assumed to end just before that first offset.
+ * Returns the last offset of `batch`, or null if it is unknown. `rest` holds the bytes after the batch.
+ *
+ * The last offset in the header is suspect if it is invalid or overlaps the next message or batch. If the checksum is
+ * wrong too, the batch is assumed to end just before that next message or batch.
  */
 function trustedLast(batch: Buffer, rest: Buffer): bigint | null {
   const stated = lastOffsetOf(batch);

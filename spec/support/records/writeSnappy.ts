@@ -31,7 +31,7 @@ function literal(bytes: Buffer): Buffer {
 
 /**
  * Encodes a copy element. Snappy has three forms, with one, two or four bytes for the distance. If the shortest form
- * does not fit, even distances use two bytes and odd distances use four, so that the specs cover all three forms.
+ * does not fit, an odd distance uses four bytes and an even one uses two, so that the specs cover all three forms.
  */
 function copy(distance: number, length: number): number[] {
   if (length >= 4 && length <= 11 && distance < 2048) {

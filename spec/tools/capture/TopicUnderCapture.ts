@@ -122,8 +122,8 @@ export class TopicUnderCapture {
   }
 
   /**
-   * Captures a response for each Fetch version in `versions`: by default, all that are listed for this broker's
-   * release.
+   * Captures a response for each Fetch version in `versions`. The default is the versions that releases.ts lists for
+   * the broker's Kafka release.
    */
   async captureAll(
     args: Partial<FetchArguments> = {},

@@ -54,7 +54,7 @@ export class Ledger {
     return this.#entries.flat().filter(({ finishes }) => finishes === 0).length;
   }
 
-  /** How long each message has waited for the handler, by partition and offset. */
+  /** How long each message has waited for the handler, in one list that is ordered by partition and then by offset. */
   get waitsMs(): number[] {
     return this.#entries.flat().map(({ sentMs, begunMs }) => Math.min(begunMs, Date.now()) - sentMs);
   }

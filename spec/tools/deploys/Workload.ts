@@ -44,7 +44,8 @@ export const RUN = {
   calmMs: 60_000,
   /**
    * How long the group runs undisturbed if the handler takes 500 ms per message. A consumer loop reads some messages
-   * ahead when it starts, and over the shorter `calmMs` those messages would inflate the measured throughput.
+   * ahead when it starts, so it is faster at first than in the long run. Over the shorter `calmMs`, that fast start
+   * would inflate the measured throughput.
    */
   longCalmMs: 600_000,
   /** The pause between the end of one rebalance and the next step of a deploy. */
