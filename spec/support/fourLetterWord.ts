@@ -4,8 +4,8 @@ import { connect } from 'node:net';
 const LIMIT_MS = 90_000;
 
 /**
- * The `zookeeperProperties` that enable the four-letter commands `cons` and `wchp`. By default, newer servers respond
- * only to `srvr`.
+ * The zoo.cfg setting that enables the four-letter commands `cons` and `wchp`. By default, newer servers respond only
+ * to `srvr`. Pass it to a test cluster as `zookeeperProperties`.
  */
 export const MORE_WORDS = { '4lw.commands.whitelist': 'srvr,cons,wchp' };
 

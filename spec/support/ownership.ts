@@ -23,7 +23,8 @@ export interface WantedTopic {
 
 /**
  * The expected `roundrobin` assignment of a group, computed without the code under test. The partitions of all topics
- * are ordered by the Java hash codes of their names: "[topic,partition]" up to 0.11, "topic-partition" from 1.0 on.
+ * are ordered by the Java hash codes of their names. `textOrder` selects the format of those names:
+ * "[topic,partition]" as in Kafka 0.8 to 0.11, or "topic-partition" as in Kafka 1.0 and later.
  */
 export function roundRobinOf(topics: readonly WantedTopic[], textOrder: '0.8' | '1.0'): Map<string, string> {
   const all = topics.flatMap(({ topic, partitions, threads }) =>

@@ -23,7 +23,7 @@ const FIXED_XIDS = [-1, -2, -4, -8, 0, 1, 0x7fff_ffff, -0x8000_0000];
 const REFUSALS = [-102, -114, -115, -124];
 const CODES = Array.from({ length: 130 }, (_, n) => -1 - n).filter((code) => !REFUSALS.includes(code));
 
-/** Invalid session timeouts for a connect response: zero, negative, too short, or longer than any server grants. */
+/** Wrong session timeouts for a connect response: zero, negative, tiny, close to the requested one, or huge. */
 const TIMEOUTS = [0, -1, -0x8000_0000, 1, 5, 100, 900, 2000, 0x4000_0000, 0x7fff_ffff];
 
 const isConnect = ({ previous }: Response): boolean => previous === null;

@@ -65,8 +65,8 @@ export class CommandedGroup<C extends EmbeddedCluster = EmbeddedCluster> extends
   }
 
   /**
-   * Adds a member, and resolves when it has read and committed the three messages that `CommandedGroup.on` wrote to each
-   * partition.
+   * Adds a member, and resolves when it has read and committed the three messages that `CommandedGroup.on` wrote to
+   * each partition.
    */
   async joinAndCommit(options?: JoinOptions): Promise<LocalMember> {
     const member = await this.join(options);

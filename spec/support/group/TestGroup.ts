@@ -472,8 +472,8 @@ export class TestGroup<C extends Cluster = Cluster> implements AsyncDisposable {
   #startLoad(): void {
     const running = (this.#running ??= new Map<string, SteadyLoad>());
     const { load: given } = this.#options;
-    // Produce attempts have a timeout, because Kafka 0.9 may lose a request when a member starts.
-    // See docs/reference/compatibility.md.
+    // Give each produce attempt a timeout (`attemptMs`). When a member starts, a Kafka 0.9 broker may drop requests
+    // from other clients, such as the producer. See docs/reference/compatibility.md.
     const options = { magic: this.#magic, attemptMs: BUSY_MS, ...(typeof given === 'object' && given) };
     for (const [topic, partitions] of this.#topics) {
       if (running.has(topic)) continue;

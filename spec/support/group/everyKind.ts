@@ -34,7 +34,7 @@ export const SETTINGS = {
  */
 export type Kind = keyof typeof SETTINGS;
 
-/** The names of all member configurations. Before Kafka 4, `consumer` falls back to the classic group protocol. */
+/** All kinds of member. Before Kafka 4, the kind `consumer` falls back to the classic group protocol. */
 export const EVERY_KIND = Object.keys(SETTINGS) as Kind[];
 /** The kinds of member that together cover every way to store offsets. */
 export const EVERY_STORE: readonly Kind[] = ['zookeeper', 'dual', 'kafka', 'coordinator'];

@@ -84,7 +84,7 @@ public final class AssignorOracle {
   }
 
   /**
-   * Copies an assignor's result into `owners`, which maps each partition to its thread. Up to Kafka 0.10.1, the result
+   * Copies an assignor's result into `owners`, which maps each partition to its thread. In Kafka 0.8, the result
    * is a map from partition to thread, for one member only. In later releases, the result contains one such map for
    * each consumer id.
    */

@@ -114,16 +114,16 @@ export class JvmMember implements AsyncDisposable {
     return this.#consumerId ?? '';
   }
 
-  /** The partitions that this member owns in ZooKeeper ("topic/partition" to thread id), as last reported by the JVM. */
+  /** The thread id of each "topic/partition" that this member owns in ZooKeeper, as last reported by the JVM. */
   get owned(): ReadonlyMap<string, string> {
     return this.#owned;
   }
 
   /**
-   * The assignment that this member computed in its last rebalance, as a map from "topic/partition" to thread id. With
-   * `range`, the map contains only the member's own partitions. With `roundrobin`, it contains all partitions of the
-   * topics that the member reads. It is null before the first successful rebalance, and always null with Kafka 0.8,
-   * which does not report assignments.
+   * The assignment that this member computed in its last rebalance, as a map from "topic/partition" to thread id. The
+   * map includes the partitions of other members. With `range`, it covers only the topics that this member reads.
+   *
+   * Null before the first successful rebalance, and always null with Kafka 0.8, which does not report assignments.
    */
   get assigned(): ReadonlyMap<string, string> | null {
     return this.#assigned;

@@ -239,9 +239,9 @@ export function sessionOf(member: Pick<LocalMember, 'eventsOf'>): string {
 }
 
 /**
- * Counts a member's rebalances. `caused` is the number of rebalance attempts, not counting those that the connector
- * starts periodically (trigger `interval`). `changed` is the number of finished rebalances that reported `changed:
- * true`, whatever their trigger.
+ * Counts a member's rebalances:
+ * - `caused`: the rebalance attempts, except those that the connector starts periodically (trigger `interval`).
+ * - `changed`: the finished rebalances that found something to change, whatever their trigger.
  */
 export function rebalancesOf(member: LocalMember): { readonly caused: number; readonly changed: number } {
   return {

@@ -179,7 +179,7 @@ export class NodeMember implements AsyncDisposable {
       .map(({ payload }) => payload as ConnectorEvents[E]);
   }
 
-  /** The number of `rebalance:finished` events with `changed: true` so far. */
+  /** The number of finished rebalances so far, not counting those that found nothing to change. */
   get rebalances(): number {
     return this.eventsOf('rebalance:finished').filter(({ changed }) => changed).length;
   }

@@ -82,9 +82,9 @@ function stopItself(): void {
  * Runs a member in this process. Commands are lines on stdin:
  *
  * - "shutdown" shuts the connector down. The process then exits, since nothing keeps its event loop alive.
- * - A `StopPlace` value, such as "in the loop body", makes the process suspend itself at that point. A SIGSTOP from the
- *   parent could arrive between the delivery of a message and its report on stdout. The message would then seem to have
- *   been delivered after the suspension.
+ * - A `StopPlace` value, such as "in the loop body", makes the process suspend itself at that point. This is more exact
+ *   than a SIGSTOP from the parent, which could arrive after a message is delivered but before it is reported on
+ *   stdout. The parent would then wrongly conclude that the message was delivered after the suspension.
  *
  * If stdin ends before "shutdown", the process exits at once.
  */
