@@ -34,7 +34,8 @@ export async function play(simulation: Simulation, workload: Workload, seed: num
     );
     produce(partition, keys);
   }
-  // The current time serves as the key, so that each message produced during the run has a different key.
+  // Live partitions have no backlog, and get their messages during the run. The current time serves as the key, so that
+  // each of these messages has a different key.
   const producer =
     live.length === 0
       ? undefined

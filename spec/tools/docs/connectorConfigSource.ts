@@ -47,8 +47,8 @@ function connectorSettings(): string {
       '      }',
     ].join('\n');
   // `ConnectorSettings` contains a union with one variant for each value of `group.membership`. If a user's settings
-  // match no variant, TypeScript's error suggests the last one. So `none` must not come last: if the user followed that
-  // suggestion, every process would read all partitions.
+  // match no variant, TypeScript's error suggests the last one. So `none` must not come last: a user who followed that
+  // suggestion would have no consumer group, and every process would read all partitions.
   return `/**
  * The settings that a connector takes: those of {@link ConnectorConfig}, and the values of the Java consumer.
  * \`zookeeper.connect\` is required, except with \`group.membership=coordinator\`, which requires \`bootstrap.servers\`.

@@ -53,7 +53,7 @@ export class AllocationMeter {
     for (const undo of this.#undo.splice(0).reverse()) undo();
   }
 
-  /** Runs some work, and returns how many bytes it requested. If the work throws, so does this function. */
+  /** Calls `work`, and returns how many bytes it tried to allocate. Errors from `work` are not caught. */
   measure(work: () => void): number {
     this.#bytes = 0;
     this.#isCounting = true;

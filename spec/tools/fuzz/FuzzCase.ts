@@ -113,7 +113,8 @@ function recordsOf(response: FetchResponse, chance: Chance): Buffer {
 }
 
 /**
- * Recomputes the checksums in the response, in place. Returns false if the response cannot be parsed or has no entries.
+ * Recomputes the checksums in the response, in place. Returns false if the response cannot be parsed, or has no
+ * messages or record batches.
  */
 function fixResponseChecksums(version: SpecFetchVersion, body: Buffer): boolean {
   try {

@@ -3,7 +3,7 @@ export class FuzzFailure extends Error {
   override readonly name = 'FuzzFailure';
 }
 
-/** Throws unless the condition holds. */
+/** Fails the fuzz case unless `condition` holds. `what` returns the failure message. */
 export function must(condition: boolean, what: () => string): asserts condition {
   if (!condition) throw new FuzzFailure(what());
 }

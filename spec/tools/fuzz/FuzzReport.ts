@@ -13,7 +13,7 @@ export class FuzzReport {
   readonly errors = new Map<string, number>();
   /** How often each corruption was used. */
   readonly kinds = new Map<string, number>();
-  /** How many damaged responses the client accepted and how many it rejected, for each Kafka API. */
+  /** For each Kafka API, how many of `LayoutCheck`'s damaged responses the client accepted and rejected. */
   readonly layouts = new Map<string, number>();
   elapsedMs = 0;
 

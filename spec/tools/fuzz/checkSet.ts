@@ -132,7 +132,8 @@ export function checkSet(
   let ours: LibResult = { messages: [], error: null };
   const bytes = meter.measure(() => (ours = read(MAX_INFLATED_BYTES)));
   mustHaveSameMessages(ours, theirs);
-  // If a set is both damaged and too large, either error may come first.
+  // If a set is both damaged and too large, the two decoders may report different errors. The decoder that reported
+  // MESSAGE_TOO_LARGE then runs again without a size limit, and must find the same damage as the other.
   const codes = `${ours.error?.code} ${theirs.failure?.code}`;
   if (codes === 'MESSAGE_CORRUPT MESSAGE_TOO_LARGE') {
     mustHaveSameFailure(ours, decode(WITHOUT_LIMIT).failure, fetched, fromOffset);

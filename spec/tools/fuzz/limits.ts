@@ -24,8 +24,8 @@ export function maxSetBytes(records: Buffer, setsOpened: number): number {
 }
 
 /**
- * Decodes entropy-coded zstd frames on behalf of the reference decoder. This function calls the code under test, so for
- * such frames the fuzzer has no independent result to compare with.
+ * Decompresses entropy-coded zstd frames for the reference decoder, which cannot do that itself. This function calls
+ * the code under test, so for such frames the fuzzer has no independent result to compare with.
  */
 export const zstdOfLib: ZstdReader = (bytes, maxBytes) => {
   try {

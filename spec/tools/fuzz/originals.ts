@@ -56,8 +56,8 @@ function contentOf(sample: Sample): Content {
  * Throws if any of `messages` is missing from the undamaged responses that the fuzz case was made from: the checksums
  * should have exposed any changed message. Do not call this if the fuzzer has recomputed the checksums.
  *
- * Checksums do not cover offsets, so a damaged offset can go unnoticed. Offsets are therefore compared only if the
- * damage has left every message and batch unchanged.
+ * Checksums do not cover offsets, so a message with a damaged offset may still be delivered. Offsets are therefore
+ * compared only if every message and batch in the response is byte for byte the same as an original.
  */
 export function mustBeOriginal(one: FuzzCase, messages: readonly ReferenceMessage[]): void {
   const contents = one.samples.map(contentOf);

@@ -75,8 +75,8 @@ export function decoderOf(schema: string): (reader: SlowReader) => Fields {
         return (reader) => reader.take(16).toString('base64url');
       case 'NULLABLE_STRING':
         return (reader) => reader.sized(lengthIn(reader, 2))?.toString() ?? null;
-      // Kafka's schemas do not allow null for a client id or for bytes. The client accepts it, so this decoder does
-      // too.
+      // The client accepts null for `clientId` and for BYTES fields, although Kafka's schemas do not allow it. So this
+      // decoder accepts it too.
       case 'STRING':
         if (name === 'clientId') return (reader) => reader.sized(lengthIn(reader, 2))?.toString() ?? '';
         return (reader) => reader.take(lengthIn(reader, 2)).toString();

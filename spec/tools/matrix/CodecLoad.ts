@@ -41,7 +41,7 @@ export class CodecLoad implements Load {
   readonly #stopping = new AbortController();
   /** True once the producer is being closed, which ends the retries. */
   #isClosed = false;
-  /** Resolves when the send loop that `start` began has ended. */
+  /** Resolves when the send loop (`#run`) has ended. */
   #running: Promise<void> = Promise.resolve();
 
   private constructor(codec: Codec, partitions: number, producer: JvmProducer) {

@@ -34,7 +34,7 @@ export interface MatrixCell {
   readonly errors: readonly string[];
 }
 
-/** The results of one run, without the date, commit and Node version that `codeState` adds. */
+/** A `MatrixCell` without the date, commit and Node version, which `codeState` supplies. */
 export type CellFindings = Omit<MatrixCell, 'date' | 'commit' | 'node'>;
 
 /** The results of a test on real brokers in which members join, leave and are killed. All members use this package. */

@@ -64,7 +64,7 @@ async function main(wanted: readonly string[], isVerbose: boolean): Promise<numb
   }
 }
 
-/** Calls `work` for each item. The copies of the repository in `copies` work in parallel, each on one item at a time. */
+/** Calls `work` for each item, in parallel. Each running call has one of the repository's `copies` to itself. */
 async function inCopies<T>(
   copies: readonly string[],
   items: Iterable<T>,

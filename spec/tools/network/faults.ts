@@ -110,8 +110,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'coordinator-deposed': {
     kinds: ['coordinator'],
     // Two members may read the same partition for the few seconds that they need to find the new coordinator, so up to
-    // 199 repeated messages are allowed. The test still fails if a partition's previous owner never stops reading,
-    // because each partition gets 240 messages during the 60 s delay below.
+    // 199 repeated messages are allowed. A previous owner that never stops reading still exceeds this limit, because
+    // each partition gets 240 messages during the 60 s delay below.
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);

@@ -16,8 +16,8 @@ const run = path.basename(directory);
 const network = new Network(run);
 
 /**
- * Tests a fault on a new cluster. That way, it is known which brokers are the controller and the group coordinator, and
- * a failed test cannot affect later tests.
+ * Tests a fault on a new cluster, so that a failed test cannot affect later tests. The faults also rely on the roles in
+ * a new cluster: broker 1 is the controller, and broker 3 is the group coordinator.
  */
 async function playOnNewCluster(name: string, logs: string): Promise<string[]> {
   await mkdir(logs, { recursive: true });

@@ -8,8 +8,8 @@ import { importsOf } from './plan';
 /** Files that do not count as code: documentation, and the results that the checks write. */
 const NOT_CODE = /\.md$|^docs\/|^bench\/results\/|^spec\/tools\/matrix\/results\.json$/;
 /**
- * Matches the folders whose code only some tests depend on: those of a tool (such as spec/tools/fuzz/) or of a kind of
- * spec (such as spec/unit/). All other code counts as shared, so changing it invalidates all earlier test results.
+ * Matches the folders that only some tests depend on: bench/, a tool's folder (such as spec/tools/fuzz/), or a folder
+ * of specs (such as spec/unit/). All other code counts as shared, so changing it invalidates all earlier test results.
  */
 const OWN_FOLDER = /^(bench|spec\/tools\/(?!runner\/)[^/]+|spec\/(?!(support|fixtures|tools)\/)[^/]+)\//;
 

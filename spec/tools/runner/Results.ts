@@ -69,8 +69,8 @@ export class Results {
   }
 
   /**
-   * Returns the results as a Markdown table, followed by the name of each step that has failed, even if it passed when
-   * it was run again.
+   * Returns the results as a Markdown table, followed by a list of the failed steps. The list includes steps that
+   * failed at first and passed in a later run.
    */
   table(steps: readonly Step[]): string {
     const rows = [...new Set(steps.map(({ part }) => part))].map((part) => {

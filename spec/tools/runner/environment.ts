@@ -10,7 +10,7 @@ import { stopWatching, watch } from './watchdog';
 /** How long sockets, servers, timers and child processes may stay open after the last test of a file. */
 const CLOSE_LIMIT_MS = 30_000;
 const POLL_MS = 10;
-/** A spec file counts as hung, and its process is killed, after no progress for the test timeout plus this margin. */
+/** The process is killed if a spec file makes no progress for as long as the test timeout plus this margin. */
 const HANG_MARGIN_MS = 2 * CLOSE_LIMIT_MS;
 
 /**

@@ -26,7 +26,7 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
   const { tier, kinds, full, patterns, jest, jestArgs } = options;
   const planFile = path.join(folder, 'plan.json');
   writeFileSync(planFile, JSON.stringify(runs));
-  // Runs with JVMs or coverage need more CPU time, so they get fewer workers.
+  // Use fewer workers if the specs start JVMs or coverage is on, because both need extra CPU time.
   const perCore = runs.some(usesJava) || jest.coverage ? 2.5 : 4;
   const workers = Math.min(MAX_WORKERS, Math.ceil(perCore * availableParallelism()));
   // Normally, this runner gives jest a fixed list of spec files. In watch mode, jest selects the files itself, because
@@ -44,10 +44,10 @@ async function runJest(runs: readonly Run[], options: Options, results: Results)
       ],
       ...(jest.runInBand || jest.maxWorkers !== undefined ? [] : [`--maxWorkers=${workers}`]),
       // This runner ignores a leading "spec/" in a path pattern, so "spec/fetch" also selects spec/unit/fetch. Jest
-      // does not ignore it, so pass jest each such pattern without the prefix as well.
+      // would filter those files out again, so also give it each such pattern without the prefix.
       ...patterns.map(belowSpec).filter((pattern) => !patterns.includes(pattern)),
       ...jestArgs,
-      // Jest's --reporters option replaces the configured reporters, so add reporter.js, which records results, again.
+      // Jest's --reporters option replaces the configured reporters. Add reporter.js back to record the results.
       ...(jest.reporters && isPlanned ? ['--reporters', require.resolve('./reporter.js')] : []),
     ],
     'SIGKILL',
@@ -88,7 +88,8 @@ async function runAndCount(options: Options): Promise<boolean> {
   const commands = isRelease ? selectCommands(options).map(withCode) : [];
   const specs = selectRuns(options).map(stepOf).map(withCode);
   const steps = [...specs, ...commands];
-  // A pattern that matches nothing is an error, or a renamed spec would silently drop out of `npm run test:release`.
+  // A pattern that matches nothing is an error. `npm run test:release` selects its specs by pattern, so it would
+  // otherwise silently skip a renamed spec.
   const idle = isRelease ? idlePatterns(options, specs, commands) : [];
   if (idle.length > 0) throw new Error(`No step of the release tier matches ${idle.join(' or ')}`);
   if (steps.length === 0 && !options.jest['passWithNoTests'])

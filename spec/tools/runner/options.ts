@@ -34,7 +34,7 @@ const OWN = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-/** The jest options that are known not to skip or weaken any test. */
+/** Jest options that do not affect which tests run or what they check. Any other option sets `isPartial`. */
 const NEUTRAL = ['coverage', 'maxWorkers', 'runInBand', 'verbose', 'silent'];
 
 export interface Options extends Readonly<Record<'full' | 'slices' | 'help', boolean>> {

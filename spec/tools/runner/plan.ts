@@ -9,8 +9,8 @@ const SPEC = path.resolve(__dirname, '../..');
 const RELATIVE_IMPORT = /\b(?:from |import |import\()'(\.[^']*)'/g;
 
 /**
- * The order in which specs start, by path prefix. Slow specs come first, so that the run does not end with one busy
- * worker.
+ * The order in which specs start, by path prefix. Slow specs come first, so that the other workers do not sit idle at
+ * the end while one finishes a slow spec.
  */
 const START_ORDER = [
   'interop/scala/releases',
@@ -73,8 +73,8 @@ export function allRuns(): Run[] {
 
 /**
  * Whether `tier` includes the given run of a spec file. Normally, each run belongs to exactly one tier. A spec that
- * imports support/isFull.ts is also in the release tier: it tests only a few Kafka releases or clients in its usual
- * tier, and all of them in the release tier.
+ * imports support/isFull.ts also runs in the release tier, where it tests all Kafka releases and clients instead of
+ * only a few.
  */
 export function isInTier({ file, clusters }: Run, tier: Tier): boolean {
   if (clusters === 'real') return tier === (REAL_IN_CI.includes(file) ? 'ci' : 'release');

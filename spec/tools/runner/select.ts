@@ -7,8 +7,8 @@ import { tierOf } from './tiers';
 
 const SPEC = path.resolve(__dirname, '../..');
 /**
- * Detects whether a command-line pattern is an absolute path or a regular expression. A dot does not count as regular
- * expression syntax, so a pattern such as ".ci." is treated as plain text.
+ * Matches the command-line patterns that are absolute paths or regular expressions. All other patterns are searched for
+ * as plain text. A dot alone, as in ".ci.", does not make a pattern a regular expression.
  */
 const JEST_PATTERN = /^\/|[\\^$|*+?([]/;
 

@@ -1,9 +1,9 @@
 /**
  * In the checker, an "exception" is not a thrown error. It is a case in which behaviour is allowed although a rule in
- * docs/internals/schedules.md forbids it. All of them are in the folder `exceptions`.
+ * docs/internals/schedules.md forbids it. The exceptions are defined in the folder `exceptions`.
  *
- * Rules call an exception like any other function. The wrappers below exist only so that `countExceptions` can turn off
- * one exception at a time.
+ * Rules call an exception like any other function. The wrappers below exist only for countExceptions.ts, which turns
+ * off one exception at a time to find out which ones a run needs in order to pass.
  */
 import type { History } from './History';
 
