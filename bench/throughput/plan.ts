@@ -12,8 +12,8 @@ function gateClientsIn(cell: Cell): ClientName[] {
 }
 
 function comparedClientsIn(cell: Cell): ClientName[] {
-  // Run no other Kafka clients on the workloads in PEER_CELLS, which include TOPIC_KIND. The "peers" benchmark already
-  // compares `batches()` with them there, so each result would be published twice.
+  // The "peers" benchmark already compares `batches()` with other Kafka clients on the workloads in PEER_CELLS, which
+  // include the default workload (TOPIC_KIND). Skip those clients here, so that no result is published twice.
   if (cell.name === TOPIC_KIND.name) return [...gateClientsIn(cell), 'connector-await'];
   if (PEER_CELLS.some(({ name }) => name === cell.name)) return [];
   const names: ClientName[] = [...gateClientsIn(cell), ...clientsWithRatioIn(cell), 'franz-go'];

@@ -62,7 +62,7 @@ export class RunningMonitor implements AsyncDisposable {
     const received: EventFeed['received'] = { status: [], groups: [], group: [] };
     let list: unknown[] = [];
     createInterface(response)
-      .on('error', () => undefined) // the monitor cuts its streams when it stops
+      .on('error', () => undefined) // the monitor aborts its event streams when it stops
       .on('line', (line) => {
         if (line.startsWith('event: ')) list = received[line.slice('event: '.length) as keyof Events];
         if (line.startsWith('data: ')) list.push(JSON.parse(line.slice('data: '.length)));

@@ -28,7 +28,7 @@ export class ClaimHistory implements AsyncDisposable {
     this.#polling.catch(() => undefined); // disposing of the history rethrows the error
   }
 
-  /** Returns how often the given "topic/partition" has been claimed so far. */
+  /** Returns how often a consumer has claimed the given "topic/partition" so far, by creating its owner znode. */
   countOf(partition: string): number {
     return this.#partitions.get(partition)?.claims.length ?? 0;
   }

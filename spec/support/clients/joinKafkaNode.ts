@@ -42,7 +42,7 @@ class KafkaNodeMember implements Member {
   owned: readonly string[] = [];
   readonly #process: LineProcess;
   readonly #releasesBeforeCommit: boolean;
-  /** The number of messages that kafka-node had received when it last committed. It commits when a rebalance starts. */
+  /** The length of `messages` when the latest rebalance started. kafka-node committed those messages at that point. */
   #committed = 0;
 
   constructor(options: KafkaNodeOptions) {

@@ -5,8 +5,8 @@ import { LineProcess, type LineProcessOptions } from '../LineProcess';
 import { findJavaTool } from './javaTools';
 
 /**
- * Flags that make a JVM use little memory and start quickly, because specs run several JVMs at once. Even a broker runs
- * with these flags.
+ * Flags for every `JavaProcess`, including those that run brokers. They make a JVM use little memory and start
+ * quickly, because specs run several JVMs at once.
  */
 const JVM_FLAGS = [
   ...['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData', '-Xss256k', '-Xms16m'],

@@ -20,8 +20,8 @@ export interface TestClusterOptions {
 }
 
 /**
- * The `zookeeperProperties` for specs about expired sessions. They set the minimum session timeout to one second on
- * both embedded and real servers. By default, real servers require at least six seconds.
+ * The `zookeeperProperties` for specs about expired sessions. The minimum session timeout is two ticks, so it becomes
+ * one second on both embedded and real servers. By default, real servers require at least six seconds.
  */
 export const SHORT_SESSIONS = { tickTime: '500', maxSessionTimeout: '40000' };
 

@@ -58,8 +58,8 @@ async function removeLeftovers(target: string): Promise<void> {
  * Waits for the lock and takes it. The lock is a symbolic link whose target is the owner's process id, so one atomic
  * call both creates the lock and records the owner.
  *
- * A waiting process removes the lock if its owner has died. Two processes that remove it at the same moment may both
- * end up running the build, which costs time but does no harm.
+ * A waiting process removes the lock if its owner has died. That removal is not atomic: if two processes attempt it at
+ * the same moment, one may remove the other's new lock, and both then run their builds.
  */
 async function takeLock(lock: string): Promise<void> {
   await waitFor(() => tryLock(lock), {

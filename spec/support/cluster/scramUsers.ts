@@ -8,7 +8,10 @@ const ITERATIONS = 4096;
 /** Any salt works. A fixed one makes runs reproducible. */
 const SALT = Buffer.from('salt of the specs');
 
-/** Creates a SCRAM user or changes the password, like kafka-configs.sh. Brokers load the credentials at startup. */
+/**
+ * Creates a SCRAM user or changes the password, by writing the same znode as kafka-configs.sh. Running brokers are not
+ * notified, so a broker loads the credentials only when it starts.
+ */
 export async function writeScramUser(
   zookeeper: ZookeeperAdmin,
   name: string,

@@ -1,3 +1,7 @@
+/**
+ * A script that specs run as a child process (`SubjectProcess`). It sends requests to a broker through a proxy that
+ * corrupts the responses, and decodes the fetched messages.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ConnectorError } from '../../../lib';
@@ -50,9 +54,8 @@ const options = JSON.parse(process.argv[2] ?? '{}') as BrokerSubjectOptions;
 const outcomes: Outcomes = {};
 let isStopping = false;
 /**
- * When a connection last finished its work or failed within `TIMEOUT_MS`. This process connects through a proxy that
- * corrupts the broker's responses, and connections are only that quick while the proxy keeps up with the load. So the
- * older this time is, the longer `live` pauses between connections.
+ * When the proxy was last seen to keep up with the load: a connection ended less than `TIMEOUT_MS` after its start,
+ * successfully or not. The longer ago that was, the longer the function `live` pauses between connections.
  */
 let keptUpAtMs = performance.now();
 

@@ -21,7 +21,7 @@ export function clientIdOf(request: Buffer | null): string | null {
 
 /**
  * Re-encodes a Fetch response after overwriting the fields of one random partition with those that `change` returns.
- * Returns null if the response is not to a Fetch request, or if `change` returns null for all partitions.
+ * Returns null for the response of any other API, or if `change` returns null for all partitions.
  */
 export function withChangedPart(
   { frame, request }: Response,

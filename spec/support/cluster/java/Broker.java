@@ -61,7 +61,8 @@ final class Broker {
 
   private static Object argumentOf(String type, Properties properties) throws Exception {
     switch (type) {
-      // The constructor's boolean parameter says whether the broker forwards requests to a KRaft controller.
+      // The constructor's boolean parameter makes the broker forward requests to a KRaft controller. A broker needs
+      // that only while it migrates from ZooKeeper to KRaft.
       case "boolean": return Boolean.valueOf(properties.getProperty("zookeeper.metadata.migration.enable"));
       case "scala.Option": return Class.forName("scala.Option").getMethod("empty").invoke(null);
       case "scala.collection.Seq": return scalaObject("scala.collection.immutable.Nil$");

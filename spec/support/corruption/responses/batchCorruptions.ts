@@ -112,7 +112,7 @@ function ofNumber(
   );
 }
 
-/** Returns the larger of `payloadBytes` and the number of bytes that the given varint occupies. */
+/** Returns the size to which a varint is padded: `payloadBytes`, but no less than the varint's current size. */
 function stretched({ from, to }: Varint, payloadBytes: number): number {
   return Math.max(to - from, payloadBytes);
 }

@@ -53,7 +53,7 @@ export function sized(entry: Buffer): Buffer {
   return changed(entry, (copy) => copy.writeInt32BE(copy.length - HEADER_BYTES, SIZE_AT));
 }
 
-/** Recomputes, in place, the checksum of each message or batch in `records`. Returns how many there are. */
+/** Recomputes, in place, the checksum of each message or batch in `records`. Returns the number of checksums. */
 export function fixChecksums(records: Buffer): number {
   const { entries } = entriesIn(records);
   for (const entry of entries) {
