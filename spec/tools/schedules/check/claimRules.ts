@@ -94,7 +94,7 @@ export function* joinsTellWhatIsOwned(
   }
 }
 
-/** The earliest time at which a member may have sent a request that its proxy saw at `sentMs`. */
+/** The earliest time at which a member may have sent a request that the test proxy recorded at `sentMs`. */
 function earliestSendMs(history: History, sentMs: number): number {
   return sentMs - (transitMs(history) + realServerSlackMs(history));
 }

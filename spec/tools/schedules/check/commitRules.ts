@@ -1,4 +1,4 @@
-/** The rules for the commit requests that the proxies have recorded. */
+/** The rules for commit requests, as recorded by the test proxies between the members and the servers. */
 import {
   applicationLowersOffsetAfterSeek,
   automaticCommitWaitedForSeek,

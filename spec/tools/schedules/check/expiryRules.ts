@@ -13,8 +13,8 @@ import { stoppedMs, type Ownership, type PartitionHistory } from './PartitionHis
 import type { Violation } from './Violation';
 
 /**
- * An owner must commit an idle partition's offset again within this time. The limit is long enough for a rebalance to
- * make the owner miss one of these periodic commits.
+ * An owner must commit an idle partition's offset again within this time. The limit spans three renewal intervals,
+ * because a rebalance can make the owner miss a renewal.
  */
 const RENEWAL_LIMIT_MS = 3 * RENEWAL_MS;
 

@@ -61,8 +61,7 @@ function* retriesBeyondTheLimit(history: History): Iterable<Violation> {
 
 /**
  * Checks that a loop with the `until` option processes the messages that existed when the loop began, and stops before
- * the offset given in `until`. A loop that is ended early is not checked, because the history does not record its
- * `until` option.
+ * the offset given in `until`. An aborted loop is not checked, because the history does not record its `until` option.
  */
 export function* untilHolds(history: History, partition: PartitionHistory): Iterable<Violation> {
   const { name, ownerships, deliveries } = partition;

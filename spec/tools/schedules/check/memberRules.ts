@@ -35,8 +35,8 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
 }
 
 /**
- * Reports each member whose event loop was blocked. Also checks the scene (the scripted scenario at the end of a run),
- * because a run with a blocked event loop is aborted and then checked with this rule only.
+ * Reports each member whose event loop was blocked. Also checks the scene (the scripted scenario at the end of a run).
+ * `checkScene` cannot do that, because a run with a blocked event loop is aborted, and then no other rule is checked.
  */
 export function* eventLoopsTurn(history: History): Iterable<Violation> {
   for (const { member, stack, atMs } of [...history.all('spin'), ...(history.scene?.all('spin') ?? [])])

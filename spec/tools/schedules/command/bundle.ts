@@ -46,8 +46,9 @@ export async function bundle(program: string, outfile: string, { edits, commit }
 }
 
 /**
- * Returns an esbuild plugin that takes the connector, `GroupAdmin` and the classes in `processWide.ts` from a Git
- * commit, which is unpacked into `folder`. The embedded servers still come from the working tree.
+ * Returns an esbuild plugin that loads the library from a Git commit, which is unpacked into `folder`. That covers the
+ * connector, `GroupAdmin` and the one-per-process classes in `processWide.ts`. The embedded servers still come from the
+ * working tree.
  */
 function packageAt(commit: string, folder: string): Plugin {
   const archive = path.join(folder, 'lib.tar');

@@ -2,7 +2,7 @@ import type { Edit } from '../../mutations/mutation';
 import { MUTATIONS } from '../../mutations/mutations';
 import type { Rule } from '../check/Violation';
 
-/** A bug that is put into the package on purpose, to show that the schedules find it. */
+/** A bug that is put into the package on purpose, to show that the schedules (test runs with random faults) find it. */
 export interface Defect {
   readonly name: string;
   /** The rule that the checker must report as violated. */

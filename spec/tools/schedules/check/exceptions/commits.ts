@@ -19,8 +19,8 @@ import { disappearedNode } from './readers';
 /**
  * Allows the commits that a migration itself makes, although the sender does not own the partition and no application
  * has asked for them. A migration copies offsets between ZooKeeper and Kafka, backs them up in ZooKeeper, and erases
- * the migration marks in their metadata. `isCopy` in partitionHistories.ts recognises these commits by the migration
- * phase.
+ * the migration marks (offset metadata that names the migration's phase). `isCopy` in partitionHistories.ts recognises
+ * these commits by the migration phase.
  * See docs/reference/migrating.md#phases.
  */
 export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);
@@ -147,15 +147,16 @@ export const offsetWasDeletedWithTopic = exception(
 );
 
 /**
- * Allows the commit `lower` to reduce the stored offset, but not below a seek's target, if the previous commit `before`
- * may contain a position from before the seek. A seek cancels neither the commit in flight nor the one queued behind
- * it. So `before` qualifies if its offset is one of the first two distinct offsets sent after the seek resolved.
+ * A seek cancels neither the commit in flight nor the commit queued behind that one. So the first two distinct offsets
+ * that are sent after a seek has resolved may still be positions from before the seek. If the commit `before` has one
+ * of these offsets, allows the next commit, `lower`, to reduce the stored offset, but not below the seek's target.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const commitQueuedBeforeSeek = exception(
   (_history, { commits }: PartitionHistory, seek: Seek, before: Commit, lower: Commit) => {
-    // The member that made the seek sends any queued commit before it gives up the partition. But a migration may
-    // commit the same offset again later, for example to copy it between ZooKeeper and Kafka.
+    // `before` cannot be a queued commit if it was sent after the seeking member gave up the partition, because a
+    // member sends its queued commits first. A migration's copy of the offset between ZooKeeper and Kafka may come
+    // later.
     const mayHaveWaited = before.isCopy || before.sentMs <= (seek.ownership?.toMs ?? 0);
     if (!mayHaveWaited || lower.offset < seek.position) return false;
     const later = commits.filter(({ sentMs }) => sentMs > seek.atMs).map(({ offset }) => offset);
@@ -165,8 +166,9 @@ export const commitQueuedBeforeSeek = exception(
 
 /**
  * Allows the commit `lower` to reduce the stored offset if it comes from a `commitOffsets` call that was still pending
- * when a seek resolved. A member normally ignores a request to commit a lower offset, but obeys it after a seek. This
- * does not apply if the application asked for the overwritten commit, `before`, only after the seek.
+ * when a seek resolved. A member normally ignores a request to commit a lower offset, but obeys it after a seek.
+ * `before` is the commit that `lower` overwrites. This case does not apply if the application asked for `before` only
+ * after the seek.
  * See docs/reference/offsets.md#overlapping-commits.
  */
 export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: Commit, lower: Commit) => {

@@ -36,9 +36,10 @@ export const commitAfterOwnerNodeDisappeared = exception(
 );
 
 /**
- * In a coordinator group, allows a commit whose connection was closed to overwrite a newer commit of the same owner.
- * The older commit was delayed in the network, and the coordinator accepts it because its generation is still valid.
- * This does not apply once another member owns the partition, because the coordinator then refuses the commit.
+ * In a coordinator group, allows an abandoned commit to overwrite a newer commit of the same owner. A commit is
+ * abandoned if its connection closed before the response came. Such a commit can be delayed in the network, and the
+ * coordinator accepts it because its generation is still valid. This does not apply once another member owns the
+ * partition, because the coordinator then refuses the commit.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const abandonedCommitOfCurrentOwner = exception(
@@ -47,9 +48,9 @@ export const abandonedCommitOfCurrentOwner = exception(
 );
 
 /**
- * Allows a commit to Kafka whose connection was closed to overwrite any newer commit, if the sender has not joined the
- * coordinator's group. Such a commit can be delayed in the network, and has no generation by which the coordinator
- * could refuse it. The same holds for the commits with which a migration copies offsets.
+ * Allows an abandoned commit to Kafka to overwrite any newer commit, if the sender has not joined the coordinator's
+ * group. Such a commit can be delayed in the network, and has no generation by which the coordinator could refuse it.
+ * The same holds for the commits with which a migration copies offsets.
  * See "a commit that was delayed" in docs/reference/delivery.md#crash.
  */
 export const abandonedCommitOfNonMember = exception((_history, { isAbandoned }: Commit) => isAbandoned);

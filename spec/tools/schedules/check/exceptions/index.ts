@@ -1,7 +1,8 @@
 /**
  * All cases in which the checker relaxes one of its rules. They are called exceptions, but are not thrown errors. Each
- * exception's comment says what it allows and why, and then links to the manual or names a limit of the measurement.
- * These files also export a few plain functions that combine exceptions.
+ * exception's comment says what it allows and why, and then links to the manual or names a "limit of the measurement":
+ * something that the recorded history cannot show. These files also export a few plain functions that combine
+ * exceptions.
  */
 export * from './claims';
 export * from './commits';

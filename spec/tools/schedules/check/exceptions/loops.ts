@@ -64,7 +64,8 @@ export const pauseEndsWithItsStreams = exception(
 
 /**
  * Skips the rule "until holds" for a loop if the application removed the topic's streams while the loop ran. The
- * removal ends the loop early. Also, if the topic is added again, the new stream has the same name as the old stream.
+ * removal ends the loop early. Also, if the topic is added again, the checker cannot tell the new stream from the old
+ * one, because they have the same name.
  * See docs/reference/streams.md#add-and-remove-topics.
  */
 export const removalEndsLoop = exception(

@@ -126,13 +126,14 @@ export const rebalanceOutlastedItsTimeout = exception((history, { member, side, 
   if (end !== 'lost' || side !== 'coordinator') return false;
   const { kafka, sessionMs, maxPollMs = Infinity } = history.rules;
   const limitMs = Math.min(kafka === '0.9' ? sessionMs : Infinity, maxPollMs);
-  // An assignment that was still in flight at the loss does not count.
+  // Ignore an assignment that was still in flight when the member lost the partition, because the member never saw it.
   const inFlightMs =
     TRANSIT_MS + unrecordedStallMs(history) + (history.traitsOf(member)?.latency.frameMs ?? 0);
   const assignedMs =
     history.of(member, 'assignment').findLast((one) => one.atMs < toMs - inFlightMs)?.atMs ?? 0;
   const join = history.of(member, 'join request').find((one) => one.sentMs > assignedMs);
-  // The member's timeout runs from its last successful heartbeat, because the rebalance may have begun right then.
+  // The member may give up as much as one heartbeat interval early. It counts the timeout from its last successful
+  // heartbeat and not from the JoinGroup, because the rebalance may have begun right after that heartbeat.
   return join !== undefined && join.sentMs < toMs - limitMs + Math.min(HEARTBEAT_MS, limitMs / 2);
 });
 
@@ -196,7 +197,7 @@ const INITIAL_DELAY_MS = 3_000;
 /**
  * Allows commits to Kafka to fail for about a session timeout, if a fault delayed a JoinGroup until the group had
  * migrated back to ZooKeeper. The coordinator accepts the late JoinGroup, so it no longer sees the group as empty. It
- * then refuses commits from the ZooKeeper members, because they have not joined through it.
+ * then refuses commits from the ZooKeeper members, because they have not joined the coordinator's group.
  * See docs/reference/migrating.md#limits.
  */
 export const joinDelayedUntilAfterReturn = exception(

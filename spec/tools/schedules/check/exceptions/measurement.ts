@@ -39,7 +39,7 @@ export const realProcessHasStalled = exception(
     history.all('stalled').some((stall) => {
       if (stall.sinceMs > toMs || stall.atMs < fromMs) return false;
       if (stall.of === 'member') return 'member' in stall && stall.member === member;
-      // A server stalls for all members, even if only one of them had a request there.
+      // A server's stall excuses every member, even if only one member's request revealed the stall.
       return stall.of !== 'kafka' || store !== 'zookeeper';
     }),
 );

@@ -165,7 +165,8 @@ export const topicRecreatedDuringConversion = exception(
     const join = history.of(member, 'join request').findLast((one) => one.atMs < rewrite.atMs);
     const conversion = history.all('heartbeat').findLast((one) => one.epoch === 0 && one.atMs < rewrite.atMs);
     if (join === undefined || conversion === undefined || conversion.atMs < join.atMs) return false;
-    // If a heartbeat of Kafka 4's protocol preceded the join, the group may already have been converted by then.
+    // The conversion must have come after the member's JoinGroup. If any member used Kafka 4's protocol before that
+    // JoinGroup, the group may have been converted earlier, so this case does not apply.
     return !history.all('heartbeat').some((one) => one.epoch > 0 && one.atMs < join.atMs);
   },
 );
@@ -184,7 +185,7 @@ const RESUME_MS = 2_000;
 export const resumedProcessDeliversOnce = exception(
   (history, { deliveries }: PartitionHistory, { member, atMs }: Delivery) => {
     if (history.rules.slackMs === 0) return false;
-    // The messages of a batch have the same time, so this finds the time of the previous batch.
+    // Find the time of the member's previous message or batch. All messages of a batch have the same delivery time.
     const fromMs = deliveries.findLast((one) => one.member === member && one.atMs < atMs)?.atMs ?? 0;
     return history
       .faultsOf(member, { fromMs, toMs: atMs })

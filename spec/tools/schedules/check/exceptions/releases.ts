@@ -162,7 +162,7 @@ export const registrationMayHaveChangedAssignment = exception((history, { fromMs
 
 /**
  * The faults that do not excuse a needless release in `faultMayHaveChangedAssignment`. They can change the assignment
- * only by changing a member's registration znode, and the checker allows for such changes separately.
+ * only by changing a member's registration znode, which `registrationMayHaveChangedAssignment` already covers.
  */
 const WITHOUT_LATE_EFFECT: readonly Fault['kind'][] = ['join', 'slow work', 'add streams', 'remove streams'];
 

@@ -54,7 +54,7 @@ export const lossDoesNotWaitForWork = exception((_history, { end }: Ownership) =
 export const workOutlastsDrainTimeout = exception(
   (history, partition: PartitionHistory, owner: Ownership, offset: number) => {
     const timeoutMs = owner.stopMs + history.rules.drainMs - earlyTimerMs(history);
-    // Times have a resolution of a microsecond, but their sums have rounding errors.
+    // Compare in whole microseconds, the resolution of the recorded times, because their sums have rounding errors.
     return (
       Math.round((owner.toMs - timeoutMs) * 1000) >= 0 && offset >= positionOf(partition, owner, timeoutMs)
     );
@@ -166,9 +166,9 @@ export const formerOwnerStillDelivers = exception(
 );
 
 /**
- * Allows the next owner to start below the last confirmed commit, if there was a seek and the previous owner did not
- * have to make a final commit. After a seek back, a later commit can have a lower offset than the confirmed one. So
- * repeats may start at the offset of any later commit that was not refused.
+ * Applies if there was a seek, and the previous owner did not have to make a final commit. Allows the next owner to
+ * start below `confirmed`, the last commit that is known to be stored. After a seek back, a later commit can have a
+ * lower offset, so repeats may start at the offset of any later commit that was not refused.
  * Limit of the measurement: an unconfirmed commit may have been stored without a response, or after the partition was
  * lost.
  */
@@ -186,8 +186,8 @@ export const commitAfterSeekMayBeLower = exception(
 
 /**
  * Applies when a member seeks back, releases the partition without committing the new position, and gets the partition
- * straight back. The member then continues at its own position, which may be below the stored offset. So it may deliver
- * the messages that were unfinished at the release again, even those below the stored offset.
+ * straight back. The member then continues at its own position, which may be below the stored offset. So it may repeat
+ * the messages that were unfinished at the release, even those below the stored offset.
  * See "gets the same partition back" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const sameMemberResumesAfterSeek = exception(
@@ -231,8 +231,8 @@ export function refusedSeekBefore(
 
 /**
  * Skips the check that an owner's final commit has reached its position, if the owner has called a seek.
- * Limit of the measurement: after a seek, earlier commits say nothing about the final commit. The rule "seeks take
- * effect" checks the final commit instead.
+ * Limit of the measurement: that check uses the highest committed offset, which after a seek back need not be the final
+ * one. The rule "seeks take effect" checks the final commit instead.
  */
 export const ownerHasSought = exception((_history, { seeks }: PartitionHistory, owner: Ownership) =>
   seeks.some(({ ownership }) => ownership === owner),

@@ -12,8 +12,8 @@ import type { Violation } from '../Violation';
 
 /**
  * Whether members may have confused the log from before a truncation or recreation with the log after it. The checker
- * then skips its rules about order, repeats and committed offsets for this partition, and runs only
- * `nothingElseIsLost`.
+ * then skips its rules about order, repeats and committed offsets for this partition, and runs the weaker check
+ * `nothingElseIsLost` instead.
  */
 export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
   return (
@@ -138,7 +138,8 @@ export const fetchPrecedesNewsOfRecreation = exception(
     if (rewrite.cause !== 'recreation' || hasEpochsAndTopicIds(rules)) return false;
     const [first] = deliveries;
     if (first?.ownership === undefined || first.ownership.fromMs >= rewrite.atMs) return false;
-    // If the old position was 0, the only sign of such a fetch is that offset 0 was delivered twice.
+    // A fetch from the old position normally shows as a first delivery above offset 0. If the old position was 0, the
+    // only sign is that offset 0 was delivered twice.
     const hasStartedOver = deliveries.filter(({ offset }) => offset === 0).length > 1;
     return (
       first.offset > 0 || (hasStartedOver && !oldDeliveries.some((one) => one.ownership === first.ownership))
@@ -199,8 +200,9 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
   const stored = partition.commits.filter(({ outcome }) => outcome === 'stored');
   return partition.ownerships.some(({ member, position, fromMs }) => {
     if (rewrite.cause !== 'recreation' || position >= 0 || fromMs < rewrite.atMs) return false;
-    // When a migration gives a member a partition, the member first commits the stored offset again, only to mark it
-    // with the phase. That commit does not replace the offset that the member remembers from the old topic.
+    // When a migration gives a member a partition, the member first commits the stored offset again, only to write the
+    // migration's phase into the offset's metadata. That commit does not replace the offset that the member remembers
+    // from the old topic.
     const previous = partition.ownerships.findLast((one) => one.member === member && one.fromMs < fromMs);
     const sinceMs = Math.max(previous?.toMs ?? 0, rewrite.atMs);
     const onlyMarks = (one: Commit): boolean =>
@@ -233,7 +235,7 @@ export const newOwnerNoticesRecreationLate = exception(
         const topics = one.type === 'started' ? one.topics : [one.topic ?? topic];
         return one.atMs < rewrite.atMs && topics.includes(topic);
       });
-      // The member's first reset in the new topic shows when it has noticed the recreation.
+      // The member's first offset reset in the new topic shows when it has noticed the recreation.
       const reset = history
         .of(member, 'reset')
         .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topic);

@@ -47,9 +47,8 @@ export const callWaitsOnSlowNetwork = exception((history, { member, request, atM
 });
 
 /**
- * A seek or commit that keeps a rebalance waiting until `rebalance.drain.timeout.ms` expires normally counts as a
- * deadlock. Allows such a call if the member or a server had a fault that can make requests fail, at any time from one
- * session timeout before the call until that expiry.
+ * Allows a call to outlast the drain timeout if the member or a server had a fault that can make requests fail. A fault
+ * counts from one session timeout before the call until the drain timeout.
  * Limit of the measurement: the history does not show whether the call was waiting for a response or for the rebalance.
  */
 export const callWaitsDuringFault = exception((history, { member, atMs }: Call, timeoutMs: number) =>

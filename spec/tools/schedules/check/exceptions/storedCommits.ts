@@ -146,7 +146,8 @@ export const commitOfLostMessages = exception(
     const rewrite = history.rewriteOf(name);
     if (rewrite === undefined || position < rewrite.endOffset) return false;
     const last = history.all('produced').findLast((one) => one.atMs < rewrite.atMs && one.partition === name);
-    // Check only that the fault has begun, because a topic may be deleted long before it is created again.
+    // Require only that the truncating or recreating fault (it has `refill`) has begun by the end of the call.
+    // `rewrite.atMs` may be later, because a topic may be deleted long before it is created again.
     const hasBegun = history
       .faultsOf(call.member, { fromMs: 0, toMs: call.endMs })
       .some((fault) => 'refill' in fault && fault.topic === topicOf(name));
@@ -155,8 +156,8 @@ export const commitOfLostMessages = exception(
 );
 
 /**
- * Allows `commitOffsets` to ignore a position that the member reached by reading a recreated topic from its offset in
- * the old topic. When the member detects the recreation, it discards that position and starts over.
+ * Allows `commitOffsets` to ignore a position that the member reached in a recreated topic by continuing at its offset
+ * from the old topic. When the member detects the recreation, it discards that position and starts over.
  * See docs/reference/delivery.md#recreated-topic.
  */
 export const commitOfUndetectedRecreation = exception((history, { partition, call }: RequestedCommit) => {

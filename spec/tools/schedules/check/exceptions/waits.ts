@@ -12,7 +12,7 @@ import { timesWithoutDelivery } from '../timesWithoutDelivery';
 const LONGEST_FETCH_MS = 2_000;
 
 /**
- * Allows the first message after a member gets a partition or seeks to wait for any length of time. The member must
+ * After a member gets a partition or seeks, allows the first message to wait for any length of time. The member must
  * first call its rebalance listener, and look up the partition's leader and the start position.
  * See docs/reference/brokers.md#finding-leaders.
  */
