@@ -8,8 +8,8 @@ export class BrokerTaps implements AsyncDisposable {
   readonly #clients: string;
 
   /**
-   * `kafka` is the brokers' Kafka release. `clients` is a client id prefix: the proxies record and change only the
-   * traffic of matching clients. The default prefix, "member", excludes producers and other brokers.
+   * `kafka` is the brokers' Kafka release. `clients` is a client id prefix: the proxies record only the traffic of
+   * matching clients (see `KafkaTap.start`). The default prefix, "member", excludes producers and other brokers.
    */
   constructor(kafka: string, clients = 'member') {
     this.#kafka = kafka;

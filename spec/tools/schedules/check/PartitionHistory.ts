@@ -10,8 +10,8 @@ export interface Ownership extends Owned {
   readonly member: string;
   readonly side: Side;
   /**
-   * When the member called its rebalance listener for the partition, or started to fetch the partition. The member has
-   * claimed the partition some time before that.
+   * When the member called `beforeStartingFetchers` of its rebalance listener. For a member without a listener, it is
+   * when the fetchers started. In both cases, the member has claimed the partition some time before.
    */
   readonly fromMs: number;
   /** When a rebalance or shutdown began to stop delivery from the partition. */
