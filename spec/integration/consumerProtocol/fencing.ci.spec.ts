@@ -92,6 +92,9 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     const heal = dropHeartbeats(group, member);
     expect(await untilLost(group, member)).toMatch(keywords(' session.timeout.ms (1000)'));
     expect(member.owned).toEqual([]);
+    // The next rebalance would empty `owned` too, but as an orderly release.
+    expect(member.eventsOf('partitions:lost')).toHaveLength(1);
+    expect(member.eventsOf('partitions:released').flatMap(({ partitions }) => partitions)).toEqual([]);
     heal();
   });
 
