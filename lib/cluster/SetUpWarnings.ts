@@ -1,7 +1,7 @@
 import type { Logger } from '../common/logger';
 
 /** A setting that the user may have forgotten or changed, which would explain why a group's offsets are not found. */
-type Suspect = 'chroot' | 'group.membership' | 'offsets.storage' | 'auto.offset.reset';
+type Suspect = 'chroot' | 'group.membership' | 'offsets.storage';
 
 /** Logs at most one warning about each setting, however many sessions and rebalances a member goes through. */
 export class SetUpWarnings {
@@ -14,8 +14,7 @@ export class SetUpWarnings {
 
   /** Returns true if `warn` would log a warning about this setting. */
   isDue(suspect: Suspect): boolean {
-    // The advice for a new group would overwrite the offsets that the other warnings help to recover.
-    return suspect === 'auto.offset.reset' ? this.#logged.size === 0 : !this.#logged.has(suspect);
+    return !this.#logged.has(suspect);
   }
 
   warn(suspect: Suspect, text: string): void {

@@ -44,7 +44,7 @@ export function logEvents(events: Events, logger: Logger, membership: () => keyo
     const { topic, partition, from, to, why } = fields;
     const move = `moves ${topic}/${partition} from offset ${from} to ${to}`;
     if (why === 'none') logger.info('no offset was stored: the position has been looked up', fields);
-    else logger.warn(`the stored offset is no longer in the log: auto.offset.reset ${move}`, fields);
+    else logger.warn(`the position is not in the log: a reset ${move}`, fields);
   });
   events.on('partition:truncated', (fields) => {
     const { topic, partition, from, to } = fields;

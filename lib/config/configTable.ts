@@ -64,6 +64,8 @@ const DEFAULTS_WITHOUT_ID: ReadonlyMap<string, Setting['default']> = new Map<Con
   ['group.id', { text: '' }],
   ['client.id', { text: 'zookeeper-consumer-connector' }],
   ['auto.commit.enable', false],
+  // Nothing is stored, so with `smallest` every run would repeat the whole log.
+  ['auto.offset.reset', 'largest'],
 ]);
 
 /**

@@ -1,5 +1,4 @@
 import { ConnectorError } from '../common/errors';
-import { orNull } from '../common/orError';
 import { keyOf } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import { isoDurationMs } from '../config/isoDuration';
@@ -38,35 +37,45 @@ export function lookUpResets(
       : Math.floor(Date.now() - (isoDurationMs(reset.slice(BY_DURATION.length)) ?? 0));
   return Promise.all(
     partitions.map(async (assigned) => {
-      const start = await findStart(assigned, source, signal);
+      const outside = await sideOfLog(assigned.partition, source, link.broker);
+      if (ConnectorError.is(outside)) return outside;
+      const start: Start | ConnectorError =
+        outside === 'before' && reset === 'largest'
+          ? { at: 'first message', reason: 'overtaken' }
+          : await findStart(assigned, source, signal);
       if (ConnectorError.is(start)) return start;
       const { at, reason } = start;
+      const isOvershot = outside === 'after' && assigned.partition.fetch.isSoughtAhead;
       const found = await lookUpOffset(
         assigned.partition,
-        at === 'first message' ? 'smallest' : place,
+        at === 'first message' ? 'smallest' : isOvershot ? 'largest' : place,
         source,
       );
       if (ConnectorError.is(found)) return found;
       const { endAtClaim = Infinity } = assigned.partition.evidence;
       const isLate = at !== 'first message' && reason !== 'out of range' && endAtClaim < found.offset;
-      const position = { ...found, reason, ...(isLate && { offset: endAtClaim, leaderEpoch: NO_EPOCH }) };
-      if (reason === 'new group') await reportSkipping(assigned.partition, position.offset, source);
-      return position;
+      return { ...found, reason, ...(isLate && { offset: endAtClaim, leaderEpoch: NO_EPOCH }) };
     }),
   );
 }
 
-/** Calls `onSkipping` if the partition has messages before this offset. Retention may have deleted them all. */
-async function reportSkipping(
+/**
+ * Returns on which side of the log a refused offset lies, or null if none was refused. If the offset is in the log after
+ * all, returns a retriable error, because a reset would repeat or skip messages for nothing.
+ */
+async function sideOfLog(
   partition: PartitionTopicInfo,
-  offset: number,
   { list }: OffsetSource<PartitionTopicInfo>,
-): Promise<void> {
-  const { onSkipping } = partition.evidence;
-  if (onSkipping === undefined || offset === 0) return;
-  // A failure must not discard the position that was found, because a second look-up could find a later one.
-  const first = await list(partition, 'smallest').then(orNull, () => null);
-  if (first !== null && first.offset < offset) onSkipping(keyOf(partition), first.offset, offset);
+  broker: string,
+): Promise<'before' | 'after' | null | ConnectorError> {
+  const offset = partition.fetch.outOfRangeOffset;
+  if (offset === null) return null;
+  const start = await list(partition, 'smallest');
+  if (ConnectorError.is(start)) return start;
+  if (offset < start.offset) return 'before';
+  const end = await list(partition, 'largest');
+  if (ConnectorError.is(end)) return end;
+  return offset > end.offset ? 'after' : partitionFailure(partition, offset, OFFSET_OUT_OF_RANGE, broker);
 }
 
 /**

@@ -15,7 +15,7 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 import { NO_EVIDENCE } from '../stream/partition/startOf';
 import { ownersOf, type Assignment } from './Assignor';
 import type { GroupMembershipOptions } from './GroupMembership';
-import { skippedBacklogWarning, warnOfChangedMembership } from './newGroupWarnings';
+import { warnOfChangedMembership } from './newGroupWarnings';
 import type { RebalanceCallbacks, UnfinishedCall } from './RebalanceCallbacks';
 import type { OldPartitions } from './OldPartitions';
 import type { RebalanceRuns } from './RebalanceRuns';
@@ -290,7 +290,6 @@ export class Handover {
     const hasOffsets =
       missing.length < partitions.length ||
       this.#consumption.claimed.all.some(({ commits }) => commits.storedOffset !== null);
-    const onSkipping = skippedBacklogWarning(this.#context, cluster);
     return new Map(
       missing.map((at) => {
         const [own, more = NO_EVIDENCE] = [this.#oldPartitions.evidenceFor(at), found?.get(keyOf(at))];
@@ -298,10 +297,7 @@ export class Handover {
         // Two sources say whether the partition was added after the group began to consume the topic: the driver
         // (`more`) and `OldPartitions` (`own`). If the driver says yes, ignore `own`, which can overlook an addition.
         // That also drops `own.provesOld`, a later timestamp check that could otherwise overrule the driver.
-        return [
-          keyOf(at),
-          { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at), onSkipping },
-        ];
+        return [keyOf(at), { ...more, ...(!more.isAdded && own), hasCommitted, endAtClaim: ends.get(at) }];
       }),
     );
   }

@@ -1,10 +1,8 @@
-import type { Cluster } from '../cluster/Cluster';
 import { excerpt } from '../common/excerpt';
 import { shortList, without } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import type { Claim } from '../consumption/Claim';
 import type { StoredPositions } from '../offsets/OffsetStore';
-import type { StartEvidence } from '../stream/partition/startOf';
 
 export const COPY_TO_KAFKA =
   'stop the group, and copy the offsets with "zkconsumer export-offsets --offsets-storage zookeeper" and "import-offsets ' +
@@ -32,26 +30,6 @@ export async function warnOfChangedMembership(
       'zookeeper.connect. If this was a ZooKeeper group whose offsets were never moved to Kafka, ' +
       `it may skip or repeat messages: ${COPY_TO_KAFKA}. Otherwise, just remove zookeeper.connect`,
   );
-}
-
-/** Returns the function that warns when a new group starts after existing messages, unless the user has chosen that. */
-export function skippedBacklogWarning(
-  { config }: Context,
-  { setUpWarnings }: Cluster,
-): StartEvidence['onSkipping'] {
-  const group = config['group.id'];
-  if (group === '' || config.given.has('auto.offset.reset') || !setUpWarnings.isDue('auto.offset.reset'))
-    return undefined;
-  return (partition, from, to) =>
-    setUpWarnings.warn(
-      'auto.offset.reset',
-      `auto.offset.reset is not set, so group ${excerpt(group)} skips the existing messages in ${partition} ` +
-        `(from offset ${from} to ${to}) and wherever else it has no offset, unless you seek. If that is intended, set ` +
-        'auto.offset.reset=latest. If the group has read the topic before, see "Changed settings" in ' +
-        'docs/reference/delivery.md. Otherwise, to read those messages, stop the group and run "zkconsumer ' +
-        `reset-offsets --to-earliest --execute" with your cluster's address, --group, and a --topic for each new ` +
-        'topic. Restarting with auto.offset.reset=earliest has no effect once the group has committed offsets',
-    );
 }
 
 function areMissing(offsets: StoredPositions): boolean {

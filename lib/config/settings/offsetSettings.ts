@@ -37,7 +37,7 @@ export const OFFSET_SETTINGS = {
   'auto.offset.reset': {
     type: 'choice',
     choices: ['smallest', 'largest', 'none'],
-    default: 'largest',
+    default: 'smallest',
     synonyms: { earliest: 'smallest', latest: 'largest' },
     prefixed: {
       prefix: BY_DURATION,
@@ -55,7 +55,7 @@ export const OFFSET_SETTINGS = {
       'Where to start reading a partition whose committed offset is missing or out of range:',
       '',
       '- `smallest` starts at the oldest message.',
-      '- `largest` starts at the end of the log.',
+      '- `largest` starts at the end of the log. It is the default without a `group.id`. After retention has deleted the next message, it continues at the oldest one.',
       '- `by_duration:` goes back in time. For example, `by_duration:PT1H` starts at the messages from one hour ago.',
       '- `none` does not start. The partition stops with an error until you call `seek`.',
       '',

@@ -16,6 +16,11 @@ type FetchStatus = 'valid' | 'doubted' | 'outOfRange' | 'reset';
 
 /** The offset and the size of a partition's next fetch. */
 export class FetchCursor {
+  /**
+   * True if the application has moved the offset beyond the known end of a log that was being read. It wants to skip
+   * messages, so if the offset does not exist, reading continues at the end.
+   */
+  isSoughtAhead = false;
   #offset: number | null = null;
   #history: LogHistory;
   #status: FetchStatus = 'valid';
@@ -119,6 +124,7 @@ export class FetchCursor {
 
   /** Records that the leader has accepted the fetch offset. */
   accepted(): void {
+    this.isSoughtAhead = false;
     if (this.#status === 'doubted') this.#status = 'valid';
   }
 
@@ -165,6 +171,7 @@ export class FetchCursor {
   resetTo(offset: number, history: LogHistory): void {
     const isAutoReset = this.offset === null;
     this.restartAt(offset, history);
+    this.isSoughtAhead = false;
     if (isAutoReset) this.#status = 'reset';
   }
 

@@ -26,8 +26,6 @@ export interface StartEvidence {
   readonly endAtClaim?: number | undefined;
   /** True if the group is known to have committed an offset for any partition. */
   readonly hasCommitted: boolean;
-  /** Called if the group is new, and the partition starts after existing messages. */
-  readonly onSkipping?: ((partition: string, from: number, to: number) => void) | undefined;
 }
 
 export const NO_EVIDENCE: StartEvidence = { isAdded: false, hasCommitted: false };
@@ -46,7 +44,7 @@ interface LogEvidence {
 export type Start =
   | {
       readonly at: 'first message';
-      readonly reason: 'recreated' | 'added' | 'only new messages' | 'in doubt';
+      readonly reason: 'overtaken' | 'recreated' | 'added' | 'only new messages' | 'in doubt';
     }
   | { readonly at: 'auto.offset.reset'; readonly reason: 'out of range' | 'old partition' | 'new group' };
 
