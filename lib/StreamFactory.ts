@@ -43,6 +43,12 @@ export class StreamFactory {
     const times = batchTimesOf(context);
     this.#batchLimits = times && new BatchLimits(times, context.logger);
     context.events.on('session:lost', () => this.#batchLimits?.sessionLost());
+    // The servers may grant a shorter session than is configured.
+    context.events.on('session:connected', ({ timeoutMs }) => {
+      if (times === null) return;
+      const share = context.config['group.membership'] === 'coordinator' ? 3 : 8;
+      Object.assign(times, { dangerousMs: Math.min(times.dangerousMs, timeoutMs / share) });
+    });
   }
 
   forTopics<K, V>(

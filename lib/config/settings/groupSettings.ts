@@ -70,13 +70,12 @@ export const GROUP_SETTINGS = {
   'session.timeout.ms': {
     type: 'int',
     unit: 'ms',
-    // The default is lower than Java's 45 s, because brokers before Kafka 0.10.1 usually allow at most 30 s.
-    default: 10_000,
+    default: 45_000,
     // The minimum is 3, because the default heartbeat interval is a third of this value and must be at least 1.
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
     doc: [
-      'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.',
+      'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s, so that is the default with them.',
       '',
       'With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms` does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner when its heartbeats fail.',
     ].join('\n'),
@@ -98,7 +97,7 @@ export const GROUP_SETTINGS = {
     default: 300_000,
     min: 1,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'The longest time that your code may take before it asks a stream for the next message. If it takes longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member to rejoin (at least 1 s).',
+    doc: 'The longest time that your code may take before it asks a stream for the next message. If it takes longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member to rejoin (at least 1 s, and with the classic protocol at least the session timeout).',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.id': {

@@ -16,7 +16,7 @@ import type { AttemptResult } from '../../Driver';
 import { CoordinatorDriver, type CoordinatorParts } from '../shared/CoordinatorDriver';
 import type { WantedTopics } from '../shared/MemberSubscription';
 import { PartitionReports } from './PartitionReports';
-import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
+import { classicRebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { StreamAssignor } from '../shared/StreamAssignor';
 import { GroupLeader } from './GroupLeader';
 import { GroupSession } from './GroupSession';
@@ -305,7 +305,7 @@ export class ClassicDriver extends CoordinatorDriver {
     const { config, signal } = this.context;
     const wanted = await this.parts.subscription.wanted(trigger === 'members-changed');
     if (this.#lastAssigned !== null || this.parts.cluster.metadata.topics.length > 0) return wanted;
-    await this.session.describe(new Deadline(rebalanceTimeoutOf(config), signal));
+    await this.session.describe(new Deadline(classicRebalanceTimeoutOf(config), signal));
     return this.parts.subscription.wanted();
   }
 
@@ -354,8 +354,7 @@ export class ClassicDriver extends CoordinatorDriver {
       },
       hasPartitions,
       beforeNewJoin: async () => this.#hooks?.beforeJoining(),
-      sessionTimeoutMs: config['session.timeout.ms'],
-      rebalanceTimeoutMs: rebalanceTimeoutOf(config),
+      rebalanceTimeoutMs: classicRebalanceTimeoutOf(config),
       resign: () => this.#leader.resign(),
       assign: (group) => this.#leader.assign(group),
       signal: goesOn ? this.#leaving.signal : signal,

@@ -20,7 +20,7 @@ import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
 import { MemberRequests, type MemberResponse } from './MemberRequests';
 import { isRemoval, reactionTo, type MemberRequest, type Reaction } from './reactions';
-import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
+import { classicRebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { SessionReport, whyExpired, whyRemoved } from '../shared/SessionReport';
 
 /** The timeout for a LeaveGroup request, including retries. */
@@ -164,6 +164,10 @@ export class GroupSession implements CommittingMember {
     return this.#report.state;
   }
 
+  get timeoutMs(): number {
+    return this.#requests.sessionTimeoutMs;
+  }
+
   get generation(): GenerationIdentity | null {
     return this.#generation?.identity ?? null;
   }
@@ -253,7 +257,7 @@ export class GroupSession implements CommittingMember {
     generation.phase = 'stable';
     generation.isOwner = true;
     const { config } = this.#context;
-    const fullMs = Math.min(config['session.timeout.ms'], rebalanceTimeoutOf(config));
+    const fullMs = Math.min(this.timeoutMs, classicRebalanceTimeoutOf(config));
     // SyncGroup renews the session, but we count the timeout from when the request was sent. If the group leader was
     // slow, little of that time is left. With less than half left, send a heartbeat now to renew the session again.
     //
@@ -364,7 +368,10 @@ export class GroupSession implements CommittingMember {
   async #beat(generation: Generation): Promise<void> {
     const { signal } = generation.ending;
     const { config } = this.#context;
-    const intervalMs = Math.min(config['heartbeat.interval.ms'], rebalanceTimeoutOf(config) / MIN_HEARTBEATS);
+    const intervalMs = Math.min(
+      config['heartbeat.interval.ms'],
+      classicRebalanceTimeoutOf(config) / MIN_HEARTBEATS,
+    );
     const enteredMs = performance.now();
     let pauseMs = intervalMs;
     for (;;) {
@@ -398,7 +405,7 @@ export class GroupSession implements CommittingMember {
    * lost.
    */
   #heartbeatDeadline({ ending }: Generation): Deadline {
-    return new Deadline(this.#context.config['session.timeout.ms'] / 3, ending.signal);
+    return new Deadline(this.timeoutMs / 3, ending.signal);
   }
 
   /** Sends one heartbeat and handles its response. Resolves with false if the request failed. */
@@ -456,9 +463,8 @@ export class GroupSession implements CommittingMember {
    * CompletingRebalance. The other cooperative members then cannot prove a renewal, and may lose their partitions.
    */
   async #seenCollecting({ phase }: Generation, deadline: Deadline): Promise<Moment | null> {
-    const { config } = this.#context;
     const leftMs = this.lease.validUntilMs - performance.now();
-    const isDue = leftMs < config['session.timeout.ms'] * (1 - CONFIRM_AFTER);
+    const isDue = leftMs < this.timeoutMs * (1 - CONFIRM_AFTER);
     if (phase !== 'rejoining' || !isDue || this.#requests.renewsInEveryRebalance) return null;
     const described = await this.describe(deadline, true);
     return described?.response.state === 'PreparingRebalance' ? described.sentAt : null;
@@ -474,8 +480,10 @@ export class GroupSession implements CommittingMember {
    */
   #extendLease(sentAt: Moment, isSettled: boolean): void {
     const { config } = this.#context;
-    const sessionMs = config['session.timeout.ms'];
-    const rebalanceMs = this.#requests.supportsRebalanceTimeout ? rebalanceTimeoutOf(config) : sessionMs;
+    const sessionMs = this.timeoutMs;
+    const rebalanceMs = this.#requests.supportsRebalanceTimeout
+      ? classicRebalanceTimeoutOf(config)
+      : sessionMs;
     if (isSettled) this.#recordSettled(sentAt);
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
     // A very late response can yield an end time that has already passed, or that is earlier than the lease's current
@@ -508,7 +516,7 @@ export class GroupSession implements CommittingMember {
   }
 
   #removed(): void {
-    this.#lose(whyRemoved(this.lease, this.#context.config['session.timeout.ms']));
+    this.#lose(whyRemoved(this.lease, this.timeoutMs));
   }
 
   /**
@@ -521,12 +529,15 @@ export class GroupSession implements CommittingMember {
 
   #leaseIsOver(): void {
     const { config } = this.#context;
-    const sessionMs = config['session.timeout.ms'];
+    const sessionMs = this.timeoutMs;
     const isSessionShorter =
-      !this.#requests.supportsRebalanceTimeout || sessionMs <= rebalanceTimeoutOf(config);
+      !this.#requests.supportsRebalanceTimeout || sessionMs <= classicRebalanceTimeoutOf(config);
     const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
-    this.#lose(whyExpired(this.lease, setting, config[setting]), syncing !== null);
+    this.#lose(
+      whyExpired(this.lease, setting, isSessionShorter ? sessionMs : config[setting]),
+      syncing !== null,
+    );
     // The session timed out while this member was waiting for its SyncGroup response. Its old partitions are lost, but
     // it may still belong to the generation that it has just joined. So enter that generation again, to restart the
     // heartbeats. If the coordinator has in fact removed the member, the SyncGroup response will say so.
@@ -543,6 +554,6 @@ export class GroupSession implements CommittingMember {
   }
 
   #connected(): void {
-    this.#report.connected(this.#memberId, this.#context.config['session.timeout.ms']);
+    this.#report.connected(this.#memberId, this.timeoutMs);
   }
 }

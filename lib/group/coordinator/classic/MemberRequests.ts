@@ -41,6 +41,8 @@ const HELD_BACK_IN: Readonly<Partial<Record<MemberRequest, readonly string[]>>> 
 };
 /** The default maximum session timeout of Kafka 0.9. `MARGIN_MS` is added to it for network latency. */
 const MAX_SESSION_OF_09_MS = 30_000;
+/** Used if the brokers refuse the default of `session.timeout.ms`. */
+const SHORT_SESSION_MS = 10_000;
 const MARGIN_MS = 5_000;
 
 export interface MemberResponse<R> extends CoordinatorResponse<R> {
@@ -70,6 +72,7 @@ export class MemberRequests {
    */
   readonly #urgent: GroupCoordinator;
   readonly #abandoned = new AbandonedJoins();
+  #isDefaultRefused = false;
 
   constructor(context: Context, options: MemberRequestsOptions) {
     const { config } = context;
@@ -158,6 +161,26 @@ export class MemberRequests {
     this.#urgent.close();
   }
 
+  /** Brokers before Kafka 0.10.1 would refuse the default of `session.timeout.ms`. */
+  get sessionTimeoutMs(): number {
+    const { config } = this.#context;
+    if (this.#isDefaultRefused) return SHORT_SESSION_MS;
+    const isTooLong = !this.supportsRebalanceTimeout && !config.given.has('session.timeout.ms');
+    return isTooLong ? MAX_SESSION_OF_09_MS : config['session.timeout.ms'];
+  }
+
+  /** Returns false if there is no shorter session to try. */
+  #shortenSession(): boolean {
+    const { config, logger } = this.#context;
+    const isFixed =
+      config.given.has('session.timeout.ms') || config['heartbeat.interval.ms'] >= SHORT_SESSION_MS;
+    if (isFixed || this.#isDefaultRefused) return false;
+    logger.info(
+      `the brokers refuse a session timeout of ${this.sessionTimeoutMs} ms, so ${SHORT_SESSION_MS} ms is tried`,
+    );
+    return (this.#isDefaultRefused = true);
+  }
+
   get #joinVersion(): number {
     return this.#main.versions?.of(JOIN_GROUP) ?? 0;
   }
@@ -179,6 +202,8 @@ export class MemberRequests {
       ? this.#sendHeldBack(turn, name, checked, deadline)
       : turn.send(checked, deadline));
     if (isFirstJoin) this.#abandoned.responded();
+    if (result.response.errorCode === INVALID_SESSION_TIMEOUT && this.#shortenSession())
+      return { ...result, reaction: 'retry' };
     const reaction = reactionTo(name, result.response.errorCode);
     const isOwnJoin = reaction === 'stop' && this.#abandoned.takeOne();
     return { ...result, reaction: isOwnJoin ? 'join as a new member' : reaction };
@@ -206,7 +231,7 @@ export class MemberRequests {
         watching.abort();
         watching = new AbortController();
         const intervalMs = hasId
-          ? Math.min(config['session.timeout.ms'], limitMs)
+          ? Math.min(this.sessionTimeoutMs, limitMs)
           : this.#firstJoinLostAfterMs(versions);
         void this.#watch(states, { intervalMs, signal: watching.signal, onLost: () => lost.abort() });
         return request(versions);
@@ -279,7 +304,7 @@ export class MemberRequests {
    */
   #firstJoinLostAfterMs({ legacy }: BrokerVersions): number {
     if (legacy !== '0.9') return MAX_INT;
-    return Math.max(this.#context.config['session.timeout.ms'], MAX_SESSION_OF_09_MS) + MARGIN_MS;
+    return Math.max(this.sessionTimeoutMs, MAX_SESSION_OF_09_MS) + MARGIN_MS;
   }
 }
 

@@ -47,7 +47,6 @@ export interface JoinOptions {
   readonly hasPartitions: () => boolean;
   /** Called before each JoinGroup without a member id. Such a request creates the group if it does not exist. */
   readonly beforeNewJoin?: () => Promise<void>;
-  readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   /** Clears the leader state. Called before each JoinGroup, because each generation may have a different leader. */
   readonly resign: () => void;
@@ -83,7 +82,7 @@ export interface JoinedGeneration {
  * sends SyncGroup. Starts over if either response has an error that calls for a rejoin.
  */
 export async function joinGroup(session: GroupSession, options: JoinOptions): Promise<JoinedGeneration> {
-  const { protocols, hasPartitions, sessionTimeoutMs, rebalanceTimeoutMs, assign, signal } = options;
+  const { protocols, hasPartitions, rebalanceTimeoutMs, assign, signal } = options;
   // Cap the timeout at the longest delay that a timer accepts.
   const limitMs = Math.min(rebalanceTimeoutMs + MARGIN_MS, MAX_INT);
   const pauseAfter = (joins: number): Promise<void> =>
@@ -103,7 +102,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
         () =>
           joinGroupRequest({
             ...session.identity,
-            sessionTimeoutMs,
+            sessionTimeoutMs: session.timeoutMs,
             rebalanceTimeoutMs,
             protocols: protocols(),
           }),
@@ -125,7 +124,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
     session.enter(generation);
 
     // 2. The leader assigns the partitions. Followers send SyncGroup at once, and wait there for the leader.
-    const led = await groupToLead(session, joined, new Deadline(sessionTimeoutMs, signal));
+    const led = await groupToLead(session, joined, new Deadline(session.timeoutMs, signal));
     const assignments = led === null ? new Map<string, Buffer>() : await assign(led);
 
     // 3. Sync. The coordinator responds when the leader has sent the assignment.

@@ -1,3 +1,4 @@
+import { MAX_INT } from '../../../common/delay';
 import type { ResolvedConfig } from '../../../config/configTable';
 
 /** The minimum rebalance timeout. A member needs at least this long to learn of a rebalance and rejoin. */
@@ -6,4 +7,13 @@ const MIN_REBALANCE_TIMEOUT_MS = 1_000;
 /** Returns the rebalance timeout: how long the coordinator should wait for this member during a rebalance. */
 export function rebalanceTimeoutOf(config: ResolvedConfig): number {
   return Math.max(config['max.poll.interval.ms'], MIN_REBALANCE_TIMEOUT_MS);
+}
+
+/**
+ * Returns the rebalance timeout of the classic protocol. It outlasts the session, because a rebalance that ends first
+ * renews the session of a static member that has stopped, and so can be followed by endless others.
+ */
+export function classicRebalanceTimeoutOf(config: ResolvedConfig): number {
+  const outlastingMs = config['session.timeout.ms'] + 2 * config['heartbeat.interval.ms'];
+  return Math.max(rebalanceTimeoutOf(config), Math.min(outlastingMs, MAX_INT));
 }
