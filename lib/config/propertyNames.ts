@@ -86,7 +86,7 @@ const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['onRebalance', 'Pass a listener to setConsumerRebalanceListener.'],
   [
     'readUncommitted',
-    'Set isolation.level to read_committed to hide aborted transactions, as kafkajs does by default.',
+    'Set isolation.level to read_uncommitted if you want the messages of aborted transactions.',
   ],
   [
     'sasl',

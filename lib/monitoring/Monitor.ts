@@ -4,6 +4,7 @@ import { HealthCheck } from './HealthCheck';
 import { Metrics } from './Metrics';
 import type { ConnectorMetrics } from './metricTable';
 import type { Monitored } from './Monitored';
+import { OpenTransactions } from './OpenTransactions';
 import type { Health } from './problems';
 
 const SAMPLE_MS = 1_000;
@@ -18,10 +19,12 @@ export class Monitor {
   readonly #context: Context;
   readonly #metrics: Metrics;
   readonly #health: HealthCheck;
+  readonly #source: Monitored;
   readonly #wanted = new Set<'metrics' | 'health'>();
 
   constructor(context: Context, source: Monitored) {
     this.#context = context;
+    this.#source = source;
     this.#metrics = new Metrics(context, source);
     this.#health = new HealthCheck(context, source);
   }
@@ -35,7 +38,9 @@ export class Monitor {
         await delay(intervalMs, signal);
       }
     };
+    const transactions = new OpenTransactions(this.#context.logger);
     void every(SAMPLE_MS, () => {
+      transactions.sample(this.#source.consumption.claimed.owned);
       this.#metrics.sample();
       this.#health.sample();
     });

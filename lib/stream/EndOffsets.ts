@@ -81,6 +81,7 @@ export class EndOffsets {
     if (!this.#partitions.every((one) => one.isAtEnd || one.hasThrown || !one.isRunning)) return false;
     const failure = this.#partitions.find((one) => !one.isAtEnd && one.isRunning)?.failure ?? null;
     if (failure !== null) throw failure;
+    this.#warnOfEarlyEnds();
     return true;
   }
 
@@ -144,6 +145,20 @@ export class EndOffsets {
       await delay(unanswered.size === 0 ? REVIEW_MS : backoff(failures++, BACKOFF), signal);
     }
     clearTimeout(warning);
+  }
+
+  /** Without this warning, a job would report success although an open transaction has hidden later messages. */
+  #warnOfEarlyEnds(): void {
+    const held = this.#partitions.filter(
+      (one) =>
+        one.endOffset === one.fetch.readableEnd &&
+        one.endOffset < one.highWatermark &&
+        !this.#limits.has(keyOf(one)),
+    );
+    if (held.length === 0) return;
+    this.#settings.logger.warn(
+      `a loop with until ends at an open transaction in ${namesOf(held)}, so the later messages there are left for the next run`,
+    );
   }
 
   #limitOf(partition: PartitionTopicInfo): number {
