@@ -46,6 +46,7 @@ export function sessionOffsets(
 function outdatedOffsetsOf({ logger }: Context, cluster: Cluster): OutdatedOffsets {
   return {
     onRecreated: (topic) => cluster.foundRecreated(topic),
+    idOf: (topic) => cluster.metadata.topic(topic).identity.confirmedId,
     onDoubt: (topic) =>
       logger.warn(
         `topic "${topic}" is newer in ZooKeeper than the group's offsets for it. Reading continues at these offsets, which is ` +

@@ -40,7 +40,10 @@ export async function writeOffsets(
   }
   if (stores.includes('kafka')) await writeTo(access, 'Kafka', kafkaStore(access, record), offsets);
   if (stores.includes('zookeeper') && session !== undefined) {
-    await writeTo(access, 'ZooKeeper', new ZookeeperOffsetStore(session, new GroupPaths(group)), offsets);
+    const store = new ZookeeperOffsetStore(session, new GroupPaths(group));
+    // Otherwise the next member would notice the recreation, and discard these offsets too.
+    await store.markRecreated(offsets, (topic) => access.cluster.metadata.topic(topic).identity.id);
+    await writeTo(access, 'ZooKeeper', store, offsets);
   }
   const after = await readGroup(access, group);
   const [cause] = after.errors;

@@ -132,7 +132,7 @@ function markOffsets(
     );
     const partitions = [...new Map(known.map((at) => [keyOf(at), at])).values()];
     const missing = partitions.filter((at) => (inKafka.get(keyOf(at))?.offset ?? NO_OFFSET) < 0);
-    const copies = await currentOffsetsIn(nodes).read(missing);
+    const copies = await currentOffsetsIn(nodes, access.cluster).read(missing);
     const positions = partitions.map(({ topic, partition }) => {
       const key = keyOf({ topic, partition });
       const [stored, copy] = [inKafka.get(key), copies.get(key)];

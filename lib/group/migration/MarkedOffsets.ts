@@ -51,7 +51,7 @@ export class MarkedOffsets implements OffsetStore {
     const missing = missingOffsets(partitions, positions, cluster);
     const nodes = this.#options.nodes();
     if (nodes !== null)
-      for (const [key, copy] of await currentOffsetsIn(nodes).read(missing))
+      for (const [key, copy] of await currentOffsetsIn(nodes, cluster).read(missing))
         if (isPosition(copy)) positions.set(key, copy);
 
     const unmarked = partitions.flatMap(({ topic, partition }) => {

@@ -181,7 +181,7 @@ export class OffsetCopies {
     const { nodes, kafka } = this.#options;
     const inKafka = byKey(await kafka.offsets({ requireStable: true }));
     const all = [...byKey([...existing, ...inKafka.values()]).values()];
-    const zookeeper = currentOffsetsIn(nodes);
+    const zookeeper = currentOffsetsIn(nodes, this.#options.cluster);
     const inZookeeper = await zookeeper.read(all);
     return all.flatMap(({ topic, partition }) => {
       const key = keyOf({ topic, partition });
@@ -256,8 +256,15 @@ export class OffsetCopies {
  * Returns a store for the group's offsets in ZooKeeper. It ignores offsets that were committed before their topic was
  * recreated.
  */
-export function currentOffsetsIn({ session, paths }: MigrationNodes): ZookeeperOffsetStore {
-  return new ZookeeperOffsetStore(session, paths, { onRecreated: () => undefined, onDoubt: () => undefined });
+export function currentOffsetsIn(
+  { session, paths }: MigrationNodes,
+  cluster?: Cluster,
+): ZookeeperOffsetStore {
+  return new ZookeeperOffsetStore(session, paths, {
+    onRecreated: () => undefined,
+    onDoubt: () => undefined,
+    idOf: (topic) => cluster?.metadata.topic(topic).identity.confirmedId ?? null,
+  });
 }
 
 function positionIn({ offset, leaderEpoch }: StoredPartition): StoredPosition {
