@@ -1,7 +1,6 @@
 import { ConnectorError } from '../common/errors';
 import type { TopicPartition } from '../common/types';
 import {
-  CORRUPT_MESSAGE,
   INCONSISTENT_TOPIC_ID,
   NOT_LEADER_OR_FOLLOWER,
   TOPIC_AUTHORIZATION_FAILED,
@@ -60,8 +59,6 @@ export function partitionFailure(
   const context = { topic, partition, broker, brokerCode: code };
   const skip = offset === null ? context : { ...context, offset, nextOffset: offset + 1 };
   switch (code) {
-    case CORRUPT_MESSAGE:
-      return new ConnectorError('MESSAGE_CORRUPT', `the broker has a corrupt message in ${at}`, skip);
     case UNSUPPORTED_COMPRESSION_TYPE:
       return new ConnectorError(
         'CODEC_UNSUPPORTED',

@@ -3,6 +3,7 @@ import { groupBy } from '../common/groupBy';
 import { keyOf, namesOf } from '../common/partitionNames';
 import { isUnauthorized } from '../fetch/fetchErrors';
 import type { Stall } from '../fetch/StalledPartitions';
+import { CORRUPT_MESSAGE } from '../kafka/protocol/errorCodes';
 import { isTemporary } from '../offsets/OffsetStore';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
@@ -11,6 +12,8 @@ import type { HealthProblemCode, Symptom } from './problems';
 
 const LOADING_ADVICE =
   "Check what the module's top level is waiting for. If loading fails and is retried, the log has the error.";
+const CORRUPT_ADVICE =
+  "Check the broker's log and disk, and move the leadership to another replica. The connector keeps trying. To give up the damaged messages, seek past them.";
 const SLOW_HANDLER_ADVICE =
   'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
 
@@ -30,15 +33,21 @@ export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
       subject,
       sinceMs,
       cause: alike[0].error,
+      ...(isCorrupt(alike[0]) && { thresholdMs: 5_000, advice: CORRUPT_ADVICE }),
       partitions,
       message: `${namesOf(partitions)} cannot be read: ${alike[0].error.message}`,
     };
   }
 }
 
-function codeOf({ error, isEmpty }: Stall): HealthProblemCode {
+function isCorrupt({ error }: Stall): boolean {
+  return error.context.brokerCode === CORRUPT_MESSAGE;
+}
+
+function codeOf(stall: Stall): HealthProblemCode {
+  const { error, isEmpty } = stall;
   if (isEmpty) return 'FETCH_EMPTY';
-  if (isUnauthorized(error)) return 'PARTITION_FAILED';
+  if (isUnauthorized(error) || isCorrupt(stall)) return 'PARTITION_FAILED';
   return error.context.partition === undefined ? 'BROKER_UNREACHABLE' : 'NO_LEADER';
 }
 
