@@ -9,7 +9,7 @@ import { BatchLimits, type BatchTimes } from './stream/batches/BatchLimits';
 import { withPromiseGuards } from './stream/decoders';
 import { EventLoopTurn } from './stream/EventLoopTurn';
 import { WorkFailures } from './stream/forEach/WorkFailures';
-import { MessageStream, type ConnectorStream } from './stream/MessageStream';
+import { MessageStream, type MessageStreamSettings } from './stream/MessageStream';
 import { assertStreamOptions, warnOfUndefinedDecoders } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
 
@@ -17,7 +17,7 @@ import type { TopicFilter } from './topicFilter/TopicFilter';
 interface StreamOwner {
   readonly consumerId: string;
   readonly consumption: Pick<Consumption, 'budget' | 'wakeFetchers'>;
-  readonly commit: (stream: ConnectorStream) => Promise<void>;
+  readonly commit: MessageStreamSettings<unknown, unknown>['commit'];
 }
 
 /**

@@ -77,10 +77,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     }
   }
 
-  /**
-   * Ends the loop. The message or batch that was delivered last is not marked as processed until the application starts
-   * another loop on the stream.
-   */
+  /** Ends the loop. The message or batch that was delivered last is not processed, so the next loop gets it again. */
   return(): Promise<IteratorResult<Item, undefined>> {
     this.#leave('done');
     return Promise.resolve(DONE);
