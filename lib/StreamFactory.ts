@@ -1,6 +1,7 @@
 import type { StreamOptions } from './common/types';
 import type { Context } from './config/Context';
 import type { Consumption } from './consumption/Consumption';
+import { givesWay, SHORT_LIMIT, SHORT_MS } from './consumption/DrainTimeout';
 import { threadId } from './group/consumerId';
 import type { OwnSubscription } from './group/OwnSubscription';
 import { selectedPartitions } from './group/standalone/selectedPartitions';
@@ -123,10 +124,11 @@ function batchTimesOf({ config }: Context): BatchTimes | null {
   // (see "Lost session" in docs/reference/delivery.md), to leave a safety margin.
   const zookeeper = config['zookeeper.session.timeout.ms'] / 8;
   const coordinator = config['session.timeout.ms'] / 3;
-  const drainMs = config['rebalance.drain.timeout.ms'];
+  const drainMs = givesWay(config) ? SHORT_MS : config['rebalance.drain.timeout.ms'];
   return {
     dangerousMs: { zookeeper, coordinator, migrating: Math.min(zookeeper, coordinator) }[membership],
     drainMs: drainMs === 0 || config.given.has('max.poll.records') ? Infinity : drainMs,
+    ...(givesWay(config) && { drainLimit: SHORT_LIMIT }),
     pollMs: config['max.poll.interval.ms'],
   };
 }

@@ -88,6 +88,9 @@ export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): Se
       // `bootstrap.servers`. That setting is required, as it is in a coordinator group.
       const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
       const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
+      // A migrating member must not wait longer than the coordinator waits for it.
+      if (kind === 'migrating' && name === 'rebalance.drain.timeout.ms')
+        Object.assign(setting, { default: CONFIG_TABLE[name].inCoordinatorGroups.default });
       const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
       // The cast is safe, because the values in `inCoordinatorGroups` and DEFAULTS_WITHOUT_ID have the same types as
       // the fields that they replace.

@@ -14,6 +14,7 @@ import { ALL, type PartitionTopicInfo } from '../stream/partition/PartitionTopic
 import { AutomaticCommits } from './AutomaticCommits';
 import type { Claim } from './Claim';
 import { ClaimedPartitions } from './ClaimedPartitions';
+import type { DrainTimeout } from './DrainTimeout';
 import { OffsetCommits } from './OffsetCommits';
 import { readPendingPositions } from './storedPositions';
 import { Streams } from './Streams';
@@ -67,12 +68,12 @@ export class Consumption {
   /** The time at which the shutdown began, or null. */
   #shutdownMs: MonotonicMs | null = null;
 
-  constructor(context: Context, codecs: Codecs) {
+  constructor(context: Context, codecs: Codecs, timeout?: DrainTimeout) {
     const { config, logger } = context;
     this.#context = context;
     this.#codecs = codecs;
     this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
-    this.streams = new Streams(context);
+    this.streams = new Streams(context, timeout);
     this.claimed = new ClaimedPartitions(config['fetch.message.max.bytes']);
     this.commits = new OffsetCommits(context);
     this.automaticCommits = new AutomaticCommits(context, this.claimed, this.commits, this.streams);
@@ -89,6 +90,10 @@ export class Consumption {
   /** True if this member has an assignment, and its fetchers are running. */
   get isRunning(): boolean {
     return this.claimed.claim !== null && this.#fetchers !== null;
+  }
+
+  get isShuttingDown(): boolean {
+    return this.#shutdownMs !== null;
   }
 
   /** The partitions that cannot be fetched at the moment. */

@@ -63,6 +63,8 @@ export interface Driver extends Pick<
    * coordinator groups omit this method, because the coordinator itself removes members that are stuck.
    */
   findUnowned?(): Promise<TopicPartition[]>;
+  /** See `GroupMembership.hasForeignMembers`. */
+  hasForeignMembers?(): Promise<boolean>;
   topicRecreated(topic: string): void;
   /** Called when the cluster was replaced. The driver must discard everything that it knew about the old cluster. */
   startOver(): void;

@@ -206,7 +206,10 @@ export class Handover {
     await this.#consumption.automaticCommits.correctStored(partitions).catch((error: unknown) => {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
-    if (reason === 'rebalance') await this.#beforeReleasing(this.#owned(partitions));
+    const owned = this.#owned(partitions);
+    if (reason === 'rebalance') await this.#beforeReleasing(owned, reason);
+    else if (this.#consumption.isShuttingDown && owned.length > 0)
+      await step('release', () => this.#beforeReleasing(owned, reason));
     return { partitions, step };
   }
 
@@ -338,13 +341,14 @@ export class Handover {
     return this.#consumption.isCooperative;
   }
 
-  async #beforeReleasing(owned: readonly TopicPartition[]): Promise<void> {
+  async #beforeReleasing(owned: readonly TopicPartition[], reason: RevokeOptions['reason']): Promise<void> {
     if (this.#isCooperative && owned.length === 0) return;
     // Wait for offset renewals (repeated commits of unchanged offsets) that are in flight. The listener may commit
     // through another client, and a late renewal would overwrite that commit.
     const { automaticCommits, claimed } = this.#consumption;
     if (this.#callbacks.hasListener) await automaticCommits.renewals.untilEnded(claimed.among(owned));
-    await this.#listener().beforeReleasingPartitions(owned, this.#consumption.awaited);
+    const callbacks = reason === 'shutdown' ? this.#callbacks : this.#listener();
+    await callbacks.beforeReleasingPartitions(owned, this.#consumption.awaited);
   }
 
   async #beforeStarting(owners: Assignment, signal: AbortSignal): Promise<UnfinishedCall | null> {

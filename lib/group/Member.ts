@@ -20,6 +20,7 @@ export class Member implements GroupMembership {
   protected driver: Driver;
   readonly #consumption: Consumption;
   readonly #cluster: Cluster;
+  readonly #hasListener: boolean;
   readonly #clusterListener: ClusterListener = {
     topicRecreated: (topic) => {
       this.driver.topicRecreated(topic);
@@ -38,8 +39,10 @@ export class Member implements GroupMembership {
     createHandover = (runs: RebalanceRuns): Handover => new Handover(runs, options),
   ) {
     this.#consumption = options.consumption;
+    this.#hasListener = options.callbacks.hasListener;
     this.runs = new RebalanceRuns(context, {
       rebalance: (trigger) => this.rebalance(trigger),
+      hasPartitions: () => this.handover.owned.length > 0,
       pauseFor: (ms) => this.driver.pauseFor?.(ms) ?? Promise.resolve(ms),
     });
     this.handover = createHandover(this.runs);
@@ -88,6 +91,10 @@ export class Member implements GroupMembership {
     return (await this.driver.findUnowned?.()) ?? [];
   }
 
+  async hasForeignMembers(): Promise<boolean> {
+    return (await this.driver.hasForeignMembers?.()) ?? false;
+  }
+
   trigger(trigger: RebalanceTrigger): void {
     this.driver.triggered?.(trigger);
     this.runs.trigger(trigger);
@@ -103,7 +110,7 @@ export class Member implements GroupMembership {
     this.handover.beginShutdown();
     return this.runs.close(() => this.#leave(), {
       limitMs:
-        config['rebalance.drain.timeout.ms'] +
+        config['rebalance.drain.timeout.ms'] * (this.#hasListener ? 2 : 1) +
         config['offsets.channel.socket.timeout.ms'] +
         this.driver.leaveLimitMs,
       giveUp: () => this.driver.giveUp(),

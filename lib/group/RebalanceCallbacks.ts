@@ -1,12 +1,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 import type { ConsumerRebalanceListener, PartitionOwner } from '../common/ConsumerRebalanceListener';
-import { delay, type MonotonicMs } from '../common/delay';
+import type { MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import { errorText, shortened } from '../common/errorText';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/signals';
+import type { DrainTimeout } from '../consumption/DrainTimeout';
 import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
 
@@ -24,8 +25,7 @@ export interface UnfinishedCall {
  */
 export class RebalanceCallbacks {
   readonly #listener: ConsumerRebalanceListener;
-  /** How long to wait for the listener (`rebalance.drain.timeout.ms`). */
-  readonly #limitMs: number;
+  readonly #timeout: DrainTimeout;
   readonly #logger: Logger;
   /**
    * Detects connector calls that come from inside the listener. It is enabled only while we wait for the listener,
@@ -44,9 +44,9 @@ export class RebalanceCallbacks {
   /** When the current series of failed `beforeStartingFetchers` calls began. Null if the latest call succeeded. */
   #failingSinceMs: number | null = null;
 
-  constructor(listener: ConsumerRebalanceListener, limitMs: number, logger: Logger) {
+  constructor(listener: ConsumerRebalanceListener, timeout: DrainTimeout, logger: Logger) {
     this.#listener = listener;
-    this.#limitMs = limitMs;
+    this.#timeout = timeout;
     this.#logger = logger;
   }
 
@@ -89,9 +89,10 @@ export class RebalanceCallbacks {
       partitions.set(topic, (partitions.get(topic) ?? new Set()).add(partition));
     }
     const call = this.#call(() => this.#listener[name]?.(partitions));
-    if ((await this.#waitFor(name, call, [signal])) === null || signal.aborted) return;
+    const unfinished = await this.#waitFor(name, call, [signal]);
+    if (unfinished === null || signal.aborted) return;
     this.#logger.warn(
-      `${name} of the rebalance listener has not finished within rebalance.drain.timeout.ms (${this.#limitMs}), ` +
+      `${name} of the rebalance listener has not finished within ${unfinished.limit}, ` +
         'so the rebalance continues without it',
     );
   }
@@ -119,7 +120,7 @@ export class RebalanceCallbacks {
       all.set(topic, new Map(owners));
     }
     const call = this.#call(() => this.#listener[name]?.(consumerId, all));
-    const warnAfterMs = Math.min(WARN_AFTER_MS, this.#limitMs);
+    const warnAfterMs = Math.min(WARN_AFTER_MS, this.#timeout.ms);
     const text =
       `${name} of the rebalance listener has not finished after ` +
       `${warnAfterMs} ms. Its partitions deliver nothing until it finishes`;
@@ -155,11 +156,15 @@ export class RebalanceCallbacks {
     name: keyof ConsumerRebalanceListener,
     call: Promise<void>,
     signals: readonly AbortSignal[],
-  ): Promise<UnfinishedCall | null> {
+  ): Promise<(UnfinishedCall & { readonly limit: string }) | null> {
     const finished = new AbortController();
+    let limit: string | null;
     try {
-      const over = untilAnyAborted([finished.signal, ...signals], (signal) => delay(this.#limitMs, signal));
-      if (await Promise.race([call.then(() => true), over.then(() => false)])) return null;
+      const over = untilAnyAborted([finished.signal, ...signals], (signal) =>
+        this.#timeout.over(`${name} of the rebalance listener`, 0, signal),
+      );
+      limit = await Promise.race([call.then(() => null), over]);
+      if (limit === null) return null;
     } catch (cause) {
       const text = `${name} of the rebalance listener threw an error: ${shortened(errorText(cause))}`;
       throw new ConnectorError('REBALANCE_FAILED', text, { cause });
@@ -175,6 +180,6 @@ export class RebalanceCallbacks {
       );
       return false;
     };
-    return { succeeds: call.then(() => true, failed) };
+    return { limit, succeeds: call.then(() => true, failed) };
   }
 }

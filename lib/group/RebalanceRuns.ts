@@ -8,12 +8,14 @@ import { LogDeduplicator } from '../common/LogDeduplicator';
 import { tracers } from '../common/tracing';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import { asRebalanceError, growingPauses, kindOfFailure, logFailure } from './attemptFailures';
+import { asRebalanceError, growingPauses, kindOfFailure, logFailure, orderlyWaitMs } from './attemptFailures';
 import { CallWait } from './CallWait';
 
 export interface RebalanceRunsOptions {
   /** Makes one rebalance attempt, and rejects if the attempt fails. */
   readonly rebalance: (trigger: RebalanceTrigger) => Promise<void>;
+  /** Returns true if a failed attempt has still given the member partitions, as a cooperative one can. */
+  readonly hasPartitions?: () => boolean;
   /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   readonly pauseFor: (ms: number) => Promise<number>;
 }
@@ -252,8 +254,16 @@ export class RebalanceRuns {
         events.emit('rebalance:failed', { attempt, error, retryInMs });
         this.#callWait?.attemptFailed(error);
         failingSinceMs ??= performance.now();
-        logFailure(this.context.logger, error, performance.now() - failingSinceMs, config);
-        if (attempt >= config['rebalance.max.retries']) this.#joined();
+        const failingMs = performance.now() - failingSinceMs;
+        logFailure(this.context.logger, error, failingMs, config);
+        // Another member may still be finishing its messages. Streams without partitions would only look ready.
+        const isOrderly =
+          failingMs < orderlyWaitMs(error, config) &&
+          error.code === 'REBALANCE_FAILED' &&
+          error.context.path !== undefined &&
+          !config.given.has('rebalance.max.retries') &&
+          this.#options.hasPartitions?.() !== true;
+        if (attempt >= config['rebalance.max.retries'] && !isOrderly) this.#joined();
         for (const request of this.#served) {
           if (++request.failures >= config['rebalance.max.retries'] || request.isEnough())
             request.resolve(error);

@@ -37,6 +37,8 @@ export class GroupPaths {
   readonly ids: string;
   /** The parent of the ephemeral znodes that record which member owns each partition. It has one child per topic. */
   readonly owners: string;
+  /** The parent of one ephemeral znode for each member that waits for a slow owner. Scala members give up after 6 s. */
+  readonly patient: string;
   /** The parent of the stored offsets, with one child per topic. */
   readonly offsets: string;
   /**
@@ -53,6 +55,7 @@ export class GroupPaths {
     this.root = `${CONSUMERS_PATH}/${group}`;
     this.ids = `${this.root}/ids`;
     this.owners = `${this.root}/owners`;
+    this.patient = `${this.root}/patient`;
     this.offsets = `${this.root}/offsets`;
     this.migration = `${this.root}/migration`;
     this.migrationCluster = `${this.migration}/cluster`;

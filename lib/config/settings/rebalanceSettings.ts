@@ -113,10 +113,10 @@ export const REBALANCE_SETTINGS = {
   'rebalance.drain.timeout.ms': {
     type: 'int',
     unit: 'ms',
-    default: 2000,
+    // 25 s leave some of Kubernetes' grace period of 30 s for committing and leaving the group.
+    default: 25_000,
     min: 0,
     inCoordinatorGroups: {
-      // The cap of 25 s leaves some of Kubernetes' grace period of 30 s for committing and leaving the group.
       default: { from: 'max.poll.interval.ms', dividedBy: 3, atMost: 25_000 },
       below: 'max.poll.interval.ms',
     },

@@ -87,10 +87,27 @@ export class ConsumerRegistry {
   /** Tries to create the registration. Returns the id of the session that owns the znode afterwards, if it exists. */
   async #create(path: string, subscription: Subscription): Promise<string | undefined> {
     const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
+    // This comes first, so that the member never looks foreign. If it is refused, the others only wait less long.
+    const promiseToWait = (): Promise<string | undefined> =>
+      this.#session
+        .createWithParents(`${this.#paths.patient}/${this.#consumerId}`, null, 'ephemeral')
+        .catch(() => undefined);
+    const promised = await promiseToWait();
     if ((await this.#session.createWithParents(path, data, 'ephemeral')) !== 'created')
       return (await this.#session.exists(path))?.ephemeralOwner;
+    // The znode may have been that of a crashed predecessor, whose session has expired between the two requests.
+    if (promised === 'exists') await promiseToWait();
     this.#registered = subscription;
     return this.#session.id;
+  }
+
+  /** Returns true if another member may be a Scala connector. Those look the same as our releases before 2.0. */
+  async hasForeignMembers(): Promise<boolean> {
+    // Read before and after, or a member that joins or leaves between two requests would look foreign.
+    const before = (await this.#session.children(this.#paths.patient)) ?? [];
+    const ids = (await this.#session.children(this.#paths.ids)) ?? [];
+    const patient = new Set([...before, ...((await this.#session.children(this.#paths.patient)) ?? [])]);
+    return ids.some((id) => id !== this.#consumerId && !patient.has(id));
   }
 
   /**

@@ -117,6 +117,10 @@ export class ZKRebalanceListener implements Driver {
     await this.#sessions.renew();
   }
 
+  async hasForeignMembers(): Promise<boolean> {
+    return (await this.#sessions.current?.hasForeignMembers()) ?? false;
+  }
+
   async findUnowned(): Promise<TopicPartition[]> {
     return (await this.#sessions.current?.unowned()) ?? [];
   }

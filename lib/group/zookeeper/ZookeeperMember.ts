@@ -212,6 +212,10 @@ export class ZookeeperMember {
     };
   }
 
+  hasForeignMembers(): Promise<boolean> {
+    return this.#registry.hasForeignMembers();
+  }
+
   /** Returns true if every partition of this member's topics has an owner znode, no matter whose. */
   async areAllOwned({ topics }: Plan): Promise<boolean> {
     const results = await inParallel(

@@ -11,8 +11,13 @@ import { fittingSize, SizeLimit, type MeasuredBatch } from './SizeLimit';
  */
 const QUICK_MS = 50;
 
+/** The size of a process's first batch of a topic. It fits a drain timeout of 25 s if a message takes up to 780 ms. */
+const FIRST_SIZE = 32;
+
 /** The time limits that the batches of a group member must fit. */
 export interface BatchTimes {
+  /** What to call `drainMs` in a warning, if it is not the setting. */
+  readonly drainLimit?: string;
   /** If the event loop is blocked for this long, the group session may expire. */
   readonly dangerousMs: number;
   /** `rebalance.drain.timeout.ms`, or Infinity if batches are not fitted to it. */
@@ -62,6 +67,8 @@ export class BatchLimits {
   readonly times: BatchTimes;
   readonly #logger: Logger;
   readonly #topics = new Map<string, TopicLimits>();
+  /** By topic, the limit that grows from `FIRST_SIZE` as batches prove fast enough. */
+  readonly #proven = new Map<string, number>();
   readonly #warned = new Set<keyof TopicLimits>();
   readonly #quickMs: number;
   #lostSessions = 0;
@@ -75,9 +82,11 @@ export class BatchLimits {
   /** Returns how many messages the next batch of this partition may have. */
   sizeFor(at: TopicPartition, { minMessages, maxMessages, isChosen }: BatchSizes): number {
     const limits = this.#topics.get(at.topic);
-    if (limits === undefined) return maxMessages;
+    const isFitted = !isChosen && this.times.drainMs !== Infinity;
+    const proven = Math.min(maxMessages, isFitted ? (this.#proven.get(at.topic) ?? FIRST_SIZE) : Infinity);
+    if (limits === undefined) return Math.max(minMessages, proven);
     const { block, drain, poll } = limits;
-    const size = Math.min(maxMessages, block.of(at), poll.of(at), isChosen ? Infinity : drain.of(at));
+    const size = Math.min(proven, block.of(at), poll.of(at), isChosen ? Infinity : drain.of(at));
     return Math.max(minMessages, size);
   }
 
@@ -98,6 +107,9 @@ export class BatchLimits {
   /** Adjusts the limits after a batch has been processed. */
   end({ at, size, minMessages, kind, lostSessions }: StartedBatch, result: BatchResult): void {
     const { tookMs, blockedMs, isComplete, hasMarked, isLeftOut } = result;
+    // At least double the size, because the time may be a fixed cost per batch. `DrainLimit` cuts what is too slow.
+    const grown = Math.max(2 * size, fittingSize(size, tookMs, 0.4 * this.times.drainMs));
+    if (isComplete && grown > (this.#proven.get(at.topic) ?? FIRST_SIZE)) this.#proven.set(at.topic, grown);
     if (Math.max(tookMs, blockedMs) < this.#quickMs && !this.#topics.has(at.topic)) return;
     const { pollMs } = this.times;
     const batch = { at, size, tookMs, blockedMs };
@@ -149,7 +161,8 @@ export class BatchLimits {
 
   #warnOfDrain(finding: Finding | null, hasMarked: boolean): void {
     if (finding === null || finding.slow.size === 1) return;
-    const tooLong = `${durationText(finding.slow)}, which is more than half of rebalance.drain.timeout.ms (${this.times.drainMs})`;
+    const { drainMs, drainLimit = `rebalance.drain.timeout.ms (${drainMs})` } = this.times;
+    const tooLong = `${durationText(finding.slow)}, which is more than half of ${drainLimit}`;
     const harm = hasMarked
       ? 'Other partitions and rebalances may have to wait for such batches'
       : 'A rebalance can repeat such batches';
@@ -181,7 +194,7 @@ function durationText({ at, size, tookMs }: MeasuredBatch): string {
 
 function sizeAdvice(size: number): string {
   return (
-    'The connector now makes batches smaller, but every process starts with the full size. ' +
+    'The connector now makes batches smaller. ' +
     `Set maxMessages to ${size}, and any minMessages no higher. If your work needs large batches, raise that timeout instead`
   );
 }
