@@ -1,4 +1,4 @@
-import { Readable } from 'node:stream';
+import { Readable, Writable } from 'node:stream';
 
 /**
  * Wraps a message iterator in a Node `Readable` that never reads ahead.
@@ -13,6 +13,8 @@ export class MessageReadable extends Readable {
   #hasRequested = false;
   /** True if `emit` has already scheduled its extra `readable` event for the latest message. */
   #hasRepeated = false;
+  /** What is piped to in place of each destination. */
+  readonly #gates = new WeakMap<object, Writable>();
 
   constructor(loop: AsyncIterableIterator<unknown>) {
     super({ objectMode: true, highWaterMark: 0 });
@@ -32,6 +34,38 @@ export class MessageReadable extends Readable {
       },
       (error: unknown) => this.destroy(error as Error),
     );
+  }
+
+  /** Takes the next message only when the destination has written the last one, whatever its `highWaterMark`. */
+  override pipe<T extends NodeJS.WritableStream>(destination: T, options?: { end?: boolean | undefined }): T {
+    if (!(destination instanceof Writable) || destination.writableHighWaterMark <= 1)
+      return super.pipe(destination, options);
+    const gate = new Writable({
+      objectMode: true,
+      highWaterMark: 1,
+      // After an error, which the destination emits itself, the gate stays shut.
+      write: (message, _, next) => void destination.write(message, (error) => error ?? next()),
+      final: (next) => {
+        destination.end();
+        next();
+      },
+    });
+    this.#gates.set(destination, gate);
+    const unpipe = (): void => void this.unpipe(gate);
+    destination.once('close', unpipe);
+    // The gate fails only if `destination.write` throws, for example because it does not take objects.
+    gate.on('error', (error) => destination.destroy(error));
+    gate.once('unpipe', () => {
+      destination.off('close', unpipe);
+      destination.emit('unpipe', this);
+    });
+    destination.emit('pipe', this);
+    super.pipe(gate, options);
+    return destination;
+  }
+
+  override unpipe(destination?: NodeJS.WritableStream): this {
+    return super.unpipe(destination && (this.#gates.get(destination) ?? destination));
   }
 
   /** Ends the loop. The message that was delivered last is not marked as processed. */

@@ -83,6 +83,7 @@ export class Task {
    */
   #gone: AbortController | null = null;
   #draining: AbortController | null = null;
+  #watchesDraining = false;
   /** The offset after the last message that is processed. */
   #markedOffset = -1;
 
@@ -112,6 +113,7 @@ export class Task {
   }
 
   get draining(): AbortSignal {
+    this.#watchesDraining = true;
     return (this.#draining ??= new AbortController()).signal;
   }
 
@@ -122,6 +124,11 @@ export class Task {
   /** True if the callback has been told to stop, through either its `signal` or its `draining` signal. */
   get isStopped(): boolean {
     return this.#draining?.signal.aborted === true;
+  }
+
+  /** True if the callback may have returned early: it has taken its `draining` signal, and that is aborted. */
+  get mayHaveStopped(): boolean {
+    return this.#watchesDraining && this.isStopped;
   }
 
   /** True if an error that the callback throws now does not count as a failure. */
@@ -143,7 +150,7 @@ export class Task {
     this.messages = messages;
     this.index = index;
     this.lastError = undefined;
-    this.needsMarks = false;
+    this.needsMarks = this.#watchesDraining = false;
     this.#gone = this.#draining = null;
   }
 

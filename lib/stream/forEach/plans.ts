@@ -146,7 +146,12 @@ export function batchPlan<K, V>(
     maxMessages: maxMessagesOf(options, settings),
     afterReturn: (task, count) => {
       const usesMarks = task.markedCount > 0 || task.needsMarks || !autoMark;
-      if (!usesMarks) return count;
+      if (!usesMarks && !task.mayHaveStopped) return count;
+      if (!usesMarks)
+        settings.logger.warn(
+          'a batch will be repeated, because its function has read `draining` (as `{ ...context }` does), and has ' +
+            'returned after that signal without marking a message. If the batch was done, call markProcessed for its last message',
+        );
       if (task.markedCount < count) task.leaveUnmarked();
       return task.markedCount;
     },
