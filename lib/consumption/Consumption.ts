@@ -15,6 +15,7 @@ import { AutomaticCommits } from './AutomaticCommits';
 import type { Claim } from './Claim';
 import { ClaimedPartitions } from './ClaimedPartitions';
 import type { DrainTimeout } from './DrainTimeout';
+import { EmptyStreams } from './EmptyStreams';
 import { OffsetCommits } from './OffsetCommits';
 import { readPendingPositions } from './storedPositions';
 import { Streams } from './Streams';
@@ -47,6 +48,7 @@ export class Consumption {
   readonly #context: Context;
   /** The codecs that decompress fetched messages. */
   readonly #codecs: Codecs;
+  readonly #emptyStreams: EmptyStreams;
   /** The running fetchers. Null before the first `start`, and whenever all partitions have been stopped. */
   #fetchers: ConsumerFetcherManager | null = null;
   /** Resolves when the most recently stopped fetchers have ended. */
@@ -72,6 +74,7 @@ export class Consumption {
     const { config, logger } = context;
     this.#context = context;
     this.#codecs = codecs;
+    this.#emptyStreams = new EmptyStreams(context);
     this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
     this.streams = new Streams(context, timeout);
     this.claimed = new ClaimedPartitions(config['fetch.message.max.bytes']);
@@ -158,7 +161,12 @@ export class Consumption {
     for (const partition of starting) partition.start(listener);
     this.budget.divideAmong(owned);
     fetchers.start(starting);
-    for (const stream of this.streams) stream.start(claim);
+    for (const stream of this.streams) {
+      stream.start({
+        ...claim,
+        confirmEmpty: (signal) => this.#emptyStreams.confirm(stream.topic, owned, claim.cluster, signal),
+      });
+    }
     void readPendingPositions({ ...this.#context, signal: fetchers.stopped }, starting, claim, onPosition);
   }
 

@@ -24,6 +24,8 @@ const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 const WARN_AFTER_MS = 5_000;
 
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
+/** Resolves with null when a loop may end although its stream has no partitions, or with the error that it must throw. */
+export type ConfirmEmpty = (signal: AbortSignal) => Promise<ConnectorError | null>;
 
 /**
  * Looks up and tracks the offsets at which a loop with the `until` option stops.
@@ -44,11 +46,16 @@ export class EndOffsets {
   #lookUp: AbortController | null = null;
   /** The offsets that the application has listed in the `until` option, by partition key. */
   #limits: ReadonlyMap<string, number> = new Map();
+  #confirmEmpty: ConfirmEmpty | undefined;
+  #emptiness: 'unconfirmed' | ConnectorError | null = null;
+  readonly #wake: () => void;
 
   constructor(
     settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel },
     isSettled: () => boolean,
+    wake: () => void,
   ) {
+    this.#wake = wake;
     this.#settings = settings;
     this.#isSettled = isSettled;
   }
@@ -56,7 +63,8 @@ export class EndOffsets {
   /**
    * Sets the partitions of the stream after a rebalance. Partitions that the stream already had keep their end offsets.
    */
-  assign(partitions: readonly PartitionTopicInfo[], cluster: Leaders): void {
+  assign(partitions: readonly PartitionTopicInfo[], cluster: Leaders, confirmEmpty?: ConfirmEmpty): void {
+    this.#confirmEmpty = confirmEmpty;
     const isSet = this.#lookUp !== null;
     const known = new Map(isSet ? this.#partitions.map((one) => [keyOf(one), one.endOffset]) : []);
     this.clear();
@@ -77,7 +85,8 @@ export class EndOffsets {
    * @throws ConnectorError if all unfinished partitions have failed, because they would never reach their end offsets
    */
   areReached(): boolean {
-    if (this.#lookUp === null || !this.#isSettled()) return false;
+    if (this.#lookUp === null || !this.#isSettled() || this.#emptiness === 'unconfirmed') return false;
+    if (this.#emptiness !== null) throw this.#emptiness;
     if (!this.#partitions.every((one) => one.isAtEnd || one.hasThrown || !one.isRunning)) return false;
     const failure = this.#partitions.find((one) => !one.isAtEnd && one.isRunning)?.failure ?? null;
     if (failure !== null) throw failure;
@@ -103,6 +112,15 @@ export class EndOffsets {
     setMaxListeners(Infinity, signal);
     for (const partition of this.#partitions) partition.setEnd(known.get(keyOf(partition)) ?? END_UNKNOWN);
     if (this.#cluster !== null) void this.#keepEnds(this.#cluster, signal);
+    const confirming = this.#partitions.length === 0 ? this.#confirmEmpty?.(signal) : undefined;
+    this.#emptiness = confirming === undefined ? null : 'unconfirmed';
+    void confirming
+      ?.catch(() => null)
+      .then((error) => {
+        if (signal.aborted) return;
+        this.#emptiness = error;
+        this.#wake();
+      });
   }
 
   /**

@@ -24,7 +24,7 @@ import type {
 import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { BlockingQueue, type BlockingQueueSettings } from './BlockingQueue';
 import { MessageDecoder } from './decoders';
-import { EndOffsets } from './EndOffsets';
+import { EndOffsets, type ConfirmEmpty } from './EndOffsets';
 import { ForEachLoop } from './forEach/ForEachLoop';
 import { InterruptedWork } from './forEach/InterruptedWork';
 import { markingWork } from './forEach/markingWork';
@@ -110,7 +110,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.topic = settings.topic;
     this.queue = new BlockingQueue({ ...settings, wakeLoop: this.wake });
     this.decoder = new MessageDecoder(settings);
-    this.ends = new EndOffsets(settings, () => this.#isSettled && !this.#isLeftOut);
+    this.ends = new EndOffsets(settings, () => this.#isSettled && !this.#isLeftOut, this.wake);
   }
 
   // --- called by the application -----------------------------------------------------------------------------------
@@ -352,12 +352,14 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   start({
     lease,
     cluster,
+    confirmEmpty,
   }: {
+    readonly confirmEmpty?: ConfirmEmpty;
     readonly lease: Lease;
     readonly cluster: Pick<Cluster, 'lookUpOffsets'>;
   }): void {
     this.#lease = lease;
-    this.ends.assign(this.queue.partitions, cluster);
+    this.ends.assign(this.queue.partitions, cluster, confirmEmpty);
     this.wake();
   }
 
