@@ -1,5 +1,6 @@
 // `Buffer` is imported because the global `Buffer` is a getter, which would be called on every use.
 import { Buffer } from 'node:buffer';
+import { markAsUntransferable } from 'node:worker_threads';
 
 import { bufferOver } from '../compression/bufferOver';
 
@@ -131,11 +132,13 @@ export class SetBytes {
    */
   #shareFrom(at: number, sizeBytes: number): boolean {
     if (this.sharing === 'views') {
+      protect(this.#buffer);
       this.#sharedTo = this.bytes.length;
       return true;
     }
     if (this.sharing === 'copies' || sizeBytes > MAX_FIELD_IN_WINDOW) return false;
     const window = this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at));
+    protect(window.buffer);
     this.#shared = window.buffer;
     this.#shift = window.byteOffset - at;
     this.#sharedFrom = at;
@@ -149,6 +152,15 @@ export class SetBytes {
     if (sizeBytes > MAX_LOOP_BYTES) copy.set(this.lend(at, sizeBytes));
     else for (let index = 0; index < sizeBytes; index++) copy[index] = bytes[at + index] ?? 0;
     return copy;
+  }
+}
+
+/** Transferring one message's buffer to a thread would empty all other messages in it. Node protects its pool likewise. */
+function protect(buffer: ArrayBufferLike): void {
+  try {
+    markAsUntransferable(buffer);
+  } catch {
+    // Other runtimes may not implement it.
   }
 }
 

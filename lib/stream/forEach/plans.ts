@@ -137,7 +137,9 @@ export function batchPlan<K, V>(
       // This is needed only for a warning. An application may commit an offset in the middle of a batch and return,
       // expecting to get the rest again. With `autoMark`, it does not, so `PartialBatches` warns.
       if (autoMark) work.partition.reader.markWorkEnd(batch.nextOffset);
-      return call(batch, context, task, work, owner);
+      // The callback may take messages off the array, but `onFailure` must get them all.
+      const own = options.onFailure ? { ...batch, messages: [...batch.messages] } : batch;
+      return call(own, context, task, work, owner);
     },
     // `order: 'key'` behaves like `order: 'partition'`, because a batch contains many keys.
     order: options.order === 'none' ? 'none' : 'partition',
