@@ -5,6 +5,7 @@ import type { ConnectorConfig, ConnectorEvents, ConnectorSettings } from '../../
 import { LineProcess } from '../LineProcess';
 import { waitFor, withDeadline } from '../waitFor';
 import type { MemberProcessLine, MemberProcessOptions, StopPlace } from './memberProcess';
+import { shortSession } from './shortSession';
 import { subscriptionOf, type MemberSubscription } from './subscription';
 
 const SCRIPT = path.join(__dirname, 'memberProcess.ts');
@@ -116,7 +117,7 @@ export class NodeMember implements AsyncDisposable {
       logFile,
     } = options;
     const config = {
-      ...(options.hasConnectorDefaults !== true && DEFAULTS),
+      ...(options.hasConnectorDefaults !== true && { ...DEFAULTS, ...shortSession(properties) }),
       ...(zookeeperConnect !== undefined && { 'zookeeper.connect': zookeeperConnect }),
       'group.id': group,
       'consumer.id': `node-${process.pid}-${++started}`,
