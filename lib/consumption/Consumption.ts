@@ -70,13 +70,13 @@ export class Consumption {
   /** The time at which the shutdown began, or null. */
   #shutdownMs: MonotonicMs | null = null;
 
-  constructor(context: Context, codecs: Codecs, timeout?: DrainTimeout) {
+  constructor(context: Context, codecs: Codecs, drainTimeout: DrainTimeout) {
     const { config, logger } = context;
     this.#context = context;
     this.#codecs = codecs;
     this.#emptyStreams = new EmptyStreams(context);
     this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
-    this.streams = new Streams(context, timeout);
+    this.streams = new Streams(context, drainTimeout);
     this.claimed = new ClaimedPartitions(config['fetch.message.max.bytes']);
     this.commits = new OffsetCommits(context);
     this.automaticCommits = new AutomaticCommits(context, this.claimed, this.commits, this.streams);

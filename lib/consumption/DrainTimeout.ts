@@ -24,7 +24,7 @@ export class DrainTimeout {
   readonly #context: Context;
   readonly #hasForeignMembers: () => Promise<boolean>;
 
-  constructor(context: Context, hasForeignMembers = async (): Promise<boolean> => false) {
+  constructor(context: Context, hasForeignMembers: () => Promise<boolean>) {
     this.ms = context.config['rebalance.drain.timeout.ms'];
     this.#context = context;
     this.#hasForeignMembers = hasForeignMembers;

@@ -6,6 +6,7 @@ import { OffsetCommits } from '../../../lib/consumption/OffsetCommits';
 import { Streams } from '../../../lib/consumption/Streams';
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
+import { drainTimeoutOf } from '../../support/drainTimeoutOf';
 import { LocalMember } from '../../support/members/LocalMember';
 import { waitFor } from '../../support/waitFor';
 import { contextOf } from '../fetch/support/parts';
@@ -93,7 +94,12 @@ it('the commit of an initial position is not retried if the topic was recreated'
   const [partitions, offsetCommits] = [new ClaimedPartitions(1024), new OffsetCommits(context)];
   jest.spyOn(partitions, 'owned', 'get').mockReturnValue([info]);
   jest.spyOn(offsetCommits, 'commit').mockImplementation(commit);
-  const automatic = new AutomaticCommits(context, partitions, offsetCommits, new Streams(context));
+  const automatic = new AutomaticCommits(
+    context,
+    partitions,
+    offsetCommits,
+    new Streams(context, drainTimeoutOf(context)),
+  );
   await automatic.storeFirstPositions(ending.signal);
   expect(commits).toBe(1);
 });
@@ -111,7 +117,12 @@ it('the commit of an initial position that was not stored is retried after yield
     else ending.abort();
     return Promise.resolve();
   });
-  const automatic = new AutomaticCommits(context, partitions, offsetCommits, new Streams(context));
+  const automatic = new AutomaticCommits(
+    context,
+    partitions,
+    offsetCommits,
+    new Streams(context, drainTimeoutOf(context)),
+  );
   await automatic.storeFirstPositions(ending.signal);
   expect(order).toEqual(['commit', 'turn', 'commit']);
 });

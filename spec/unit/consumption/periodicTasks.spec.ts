@@ -2,6 +2,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import { Consumption } from '../../../lib/consumption/Consumption';
 import { startPeriodicTasks } from '../../../lib/consumption/periodicTasks';
 import { builtInCodecs } from '../../../lib/kafka/compression/codecs';
+import { drainTimeoutOf } from '../../support/drainTimeoutOf';
 import { configOf, contextOf } from '../fetch/support/parts';
 import { parts as streamParts } from '../stream/support/messageStreams';
 
@@ -14,7 +15,7 @@ function parts(): { consumption: Consumption; warnings: string[]; end: () => voi
     logger: { ...silentLogger, warn: (text) => warnings.push(text) },
     signal: ending.signal,
   });
-  const consumption = new Consumption(context, builtInCodecs);
+  const consumption = new Consumption(context, builtInCodecs, drainTimeoutOf(context));
   startPeriodicTasks(context, consumption, { check: () => undefined, commitIntervalMs: () => undefined });
   return { consumption, warnings, end: () => ending.abort() };
 }

@@ -4,6 +4,8 @@ import type { ConsumerRebalanceListener } from '../../../lib';
 import { assertRebalanceListener } from '../../../lib/common/ConsumerRebalanceListener';
 import { RebalanceCallbacks } from '../../../lib/group/RebalanceCallbacks';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
+import { drainTimeoutOf } from '../../support/drainTimeoutOf';
+import { configOf, contextOf } from '../fetch/support/parts';
 
 const NEVER = new AbortController().signal;
 const PARTITIONS = [
@@ -17,7 +19,8 @@ function callbacksTo(listener: ConsumerRebalanceListener, limitMs = 10_000) {
   const ignored = (): void => undefined;
   const warn = (message: string): void => void warnings.push(message);
   const logger = { debug: ignored, info: ignored, warn, error: warn };
-  return { callbacks: new RebalanceCallbacks(listener, limitMs, logger), warnings };
+  const context = contextOf({ config: configOf({ 'rebalance.drain.timeout.ms': limitMs }), logger });
+  return { callbacks: new RebalanceCallbacks(listener, drainTimeoutOf(context), logger), warnings };
 }
 
 describe('the calls of a rebalance listener', () => {

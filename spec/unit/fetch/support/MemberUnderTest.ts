@@ -18,6 +18,7 @@ import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { drainTimeoutOf } from '../../../support/drainTimeoutOf';
 import { waitFor } from '../../../support/waitFor';
 import { MemoryOffsetStore } from '../../offsets/support/MemoryOffsetStore';
 import { halt, VALID_LEASE } from '../../stream/support/parts';
@@ -67,8 +68,9 @@ export class MemberUnderTest implements AsyncDisposable {
     });
     const logger = { ...silentLogger, warn: (text: string) => this.warnings.push(text) };
     const context = contextOf({ config, events, logger });
-    this.consumption = new Consumption(context, builtInCodecs);
-    const callbacks = new RebalanceCallbacks(listener, 60_000, logger);
+    this.consumption = new Consumption(context, builtInCodecs, drainTimeoutOf(context));
+    const forListener = { ...context, config: configOf({ 'rebalance.drain.timeout.ms': 60_000 }) };
+    const callbacks = new RebalanceCallbacks(listener, drainTimeoutOf(forListener), logger);
     this.positions = new ManualPositions(context, {
       codecs: builtInCodecs,
       consumption: this.consumption,
