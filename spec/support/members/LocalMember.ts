@@ -16,6 +16,7 @@ import { EVENT_NAMES } from '../../../lib/common/events';
 import { silentLogger } from '../../../lib/common/logger';
 import { nextInOrder } from '../order';
 import { waitFor } from '../waitFor';
+import { shortSession } from './shortSession';
 import { subscribe, type MemberSubscription } from './subscription';
 
 const LIMIT_MS = 90_000;
@@ -95,6 +96,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.connector = new ZookeeperConsumerConnector(
       {
         ...DEFAULTS,
+        ...shortSession(options.properties),
         // Omit `zookeeper.connect` if the brokers coordinate the group. With that setting, the connector would log a
         // warning whenever it starts in such a group and finds no committed offsets.
         ...(options.properties?.['group.membership'] !== 'coordinator' && {
