@@ -300,7 +300,7 @@ async function reportHealth(
 async function main({ config, topic, threads }: Arguments): Promise<void> {
   const connector = new ZookeeperConsumerConnector(
     // With `none`, a position outside the log stops the service, because a reset would lose messages.
-    { 'isolation.level': 'read_committed', ...config, 'auto.offset.reset': 'none' },
+    { ...config, 'auto.offset.reset': 'none' },
     { logger },
   );
   const stopped = shutDownOnSignal(connector);

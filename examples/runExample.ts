@@ -39,7 +39,6 @@ const helpFor = (purpose: string, file: string, offersWorkerThreads: boolean): s
   --group GROUP         name of the consumer group; its members share the partitions of the topic
   --topic TOPIC         name of the topic
   --threads N           number of streams, each read by a separate loop (default 1)${offersWorkerThreads ? WORKER_THREADS_HELP : ''}
-  --from-beginning      start at the oldest message if the group has no offset yet
   --consumer-id ID      name of this member, unique in its group (default: generated)
   --property KEY=VALUE  any other setting of the connector; can be repeated
   --help                print this text
@@ -126,7 +125,6 @@ function readArguments(args: string[], offersWorkerThreads: boolean): Arguments 
       topic: { type: 'string' },
       threads: { type: 'string' },
       'worker-threads': { type: 'boolean', default: false },
-      'from-beginning': { type: 'boolean', default: false },
       'consumer-id': { type: 'string' },
       property: { type: 'string', multiple: true, default: [] },
       help: { type: 'boolean', short: 'h', default: false },
@@ -167,7 +165,6 @@ function readArguments(args: string[], offersWorkerThreads: boolean): Arguments 
     ...(brokers ? { 'bootstrap.servers': brokers } : {}),
     'group.id': group,
     ...(consumerId === undefined ? {} : { 'consumer.id': consumerId }),
-    ...(values['from-beginning'] ? { 'auto.offset.reset': 'smallest' } : {}),
   } as ConnectorSettings;
   return { config, topic, threads: Number(threads), usesWorkerThreads };
 }

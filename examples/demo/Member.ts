@@ -30,7 +30,7 @@ export class Member extends ExampleProcess {
     const { zookeeper, group, topic, threads, properties } = settings;
     super('ConsumerGroupExample.ts', [
       ...['--zookeeper', zookeeper, '--group', group, '--topic', topic, '--threads', String(threads)],
-      ...['--from-beginning', '--consumer-id', name],
+      ...['--consumer-id', name],
       ...Object.entries(properties).flatMap(([key, value]) => ['--property', `${key}=${value}`]),
     ]);
     this.name = name;

@@ -72,7 +72,6 @@ export class Shop {
         'group.id': group,
         'group.membership': membership,
         'client.id': name,
-        'auto.offset.reset': 'smallest',
         'auto.commit.interval.ms': 1000,
         'zookeeper.connect': zookeeperConnect,
         'bootstrap.servers': bootstrapServers,

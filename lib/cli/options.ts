@@ -62,7 +62,9 @@ export const OPTIONS = {
   'instance-id': { value: 'ID', help: 'the group.instance.id of a static member' },
   execute: { help: 'carry out the plan' },
   'dry-run': { help: 'only print the plan' },
-  'from-beginning': { help: 'start at the oldest message where the group has no offset' },
+  'from-beginning': {
+    help: 'without --group: start at the oldest message, as a new group does, instead of at the end',
+  },
   partition: {
     value: 'N',
     short: 'p',

@@ -55,7 +55,7 @@ async function start(
       transformSync(source, { loader: 'ts', format: 'cjs' }).code,
     );
   }
-  const args = [cluster.zookeeperConnect, group, topic, '1', '--from-beginning', ...options];
+  const args = [cluster.zookeeperConnect, group, topic, '1', ...options];
   const settings = ['rebalance.drain.timeout.ms=100', 'auto.commit.interval.ms=3600000'];
   args.push(...settings.flatMap((setting) => ['--property', setting]));
   return new NodeProcess([...LIKE_PM2, path.join(folder, `${name}.js`), ...args], folder);

@@ -137,7 +137,7 @@ describe.each(NODES.filter((version) => version !== '20.0.0'))('under tsx on Nod
     await using cluster = await startCluster({ topics: { t: 1 } });
     cluster.produce('t', ['hello']);
     const file = `node_modules/${PACKAGE}/examples/ConsumerGroupExample.ts`;
-    const options = [cluster.zookeeperConnect, 'g', 't', '1', '--from-beginning', '--worker-threads'];
+    const options = [cluster.zookeeperConnect, 'g', 't', '1', '--worker-threads'];
     const child = spawn(nodeIn(folder, version), ['--import', 'tsx', file, ...options], { cwd: folder });
     const exited = once(child, 'close');
     let output = '';

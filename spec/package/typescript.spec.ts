@@ -101,7 +101,7 @@ describe.each(['commonjs', 'module'])("a project of the type %s, after the guide
     ['examples/ConsumerGroupExample.js', []],
     ['examples/ConsumerGroupExample.js', ['--worker-threads']],
   ])('compiles and runs %s %j', async (file, options) => {
-    const args = [cluster.zookeeperConnect, `${type}${options.join()}`, 'orders', '1', '--from-beginning'];
+    const args = [cluster.zookeeperConnect, `${type}${options.join()}`, 'orders', '1'];
     await using node = new NodeProcess([`dist/${file}`, ...args, ...options], project);
     await node.untilPrinted('green tea');
     node.child.kill('SIGINT');

@@ -40,7 +40,7 @@ export const consume: Command = {
   ],
   examples: [
     '--bootstrap-server kafka1:9092 --topic orders -p 0 -o -10 -e',
-    '--zookeeper zk1:2181/kafka --group debug --topic orders --from-beginning',
+    '--zookeeper zk1:2181/kafka --group debug --topic orders',
     "--bootstrap-server kafka1:9092 --group debug --topic orders -c 10 -f '%p:%o %k %s\\n'",
   ],
   async run(invocation) {

@@ -20,7 +20,7 @@ describe.each([
 
   it('two members share a topic, print their partitions and messages, and leave the group cleanly', async () => {
     await cluster.createTopic('shared', { partitions: 4 });
-    const classic = [cluster.zookeeperConnect, 'of-shared', 'shared', '1', '--from-beginning'];
+    const classic = [cluster.zookeeperConnect, 'of-shared', 'shared', '1'];
     const a = start('ConsumerGroupExample.ts', ...classic, '--consumer-id', 'a', ...LONG_SESSION);
     const owns = (thread: string, ...partitions: number[]): string => {
       return `  of-shared_${thread} owns ${partitions.map((p) => `shared/${p}`).join(' ')}`;

@@ -21,15 +21,7 @@ import {
 } from '../support/examplePrograms';
 
 const EXAMPLES = ['ConsumerGroupExample.ts', 'batches.ts', 'poisonMessages.ts', 'topicFilter.ts'];
-const OPTIONS = [
-  '--zookeeper',
-  '--bootstrap-server',
-  '--group',
-  '--topic',
-  '--threads',
-  '--from-beginning',
-  '--consumer-id',
-];
+const OPTIONS = ['--zookeeper', '--bootstrap-server', '--group', '--topic', '--threads', '--consumer-id'];
 
 const values = (...texts: string[]): ProducedMessage[] => texts.map((value) => ({ value }));
 
@@ -89,7 +81,7 @@ describe('--worker-threads', () => {
       { partition: 0, key: 'k', value: 'one' },
       { partition: 1, value: 'two' },
     ]);
-    const options = ['--worker-threads', '--from-beginning', '--consumer-id', 'm'];
+    const options = ['--worker-threads', '--consumer-id', 'm'];
     const args = [kafka.zookeeperConnect, 'g', 't', '2', ...options, ...LONG_SESSION];
     const example = new ExampleProcess('ConsumerGroupExample.ts', args, { NODE_DEBUG: 'worker' });
     running.push(example);
@@ -149,7 +141,7 @@ describe('errors of the connector', () => {
 });
 
 describe('--bootstrap-server', () => {
-  const named = ['--group', 'g', '--topic', 't', '--from-beginning'];
+  const named = ['--group', 'g', '--topic', 't'];
 
   it.each([...EXAMPLES, 'kubernetes.ts'])(
     'lets %s read and commit on Kafka 4, without ZooKeeper',
@@ -222,7 +214,7 @@ describe.each([
     await cluster.createTopic('filtered.a', { partitions: 2 });
     await send('filtered.a', 1, 'early');
     const named = ['--zookeeper', cluster.zookeeperConnect, '--group', 'filters', '--topic', 'filtered\\..*'];
-    const more = ['--from-beginning', '--consumer-id', 'm', '--threads', '2'];
+    const more = ['--consumer-id', 'm', '--threads', '2'];
     const example = start('topicFilter.ts', ...named, ...more, ...LONG_SESSION);
     const prefix = 'filters_m';
     await until('the first message', () => example.stdout.length === 1);

@@ -43,7 +43,7 @@ export async function killAll(): Promise<void> {
 
 export function join(file: string, topic: string, ...more: string[]): ExampleProcess {
   const named = ['--zookeeper', cluster.zookeeperConnect, '--group', `of-${topic}`, '--topic', topic];
-  return start(file, ...named, '--from-beginning', ...LONG_SESSION, ...more);
+  return start(file, ...named, ...LONG_SESSION, ...more);
 }
 
 export async function storedOffset(topic: string, partition: number): Promise<string | undefined> {
