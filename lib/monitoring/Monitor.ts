@@ -19,14 +19,14 @@ export class Monitor {
   readonly #context: Context;
   readonly #metrics: Metrics;
   readonly #health: HealthCheck;
-  readonly #source: Monitored;
+  readonly #transactions: OpenTransactions;
   readonly #wanted = new Set<'metrics' | 'health'>();
 
   constructor(context: Context, source: Monitored) {
     this.#context = context;
-    this.#source = source;
     this.#metrics = new Metrics(context, source);
     this.#health = new HealthCheck(context, source);
+    this.#transactions = new OpenTransactions(context.logger, () => source.consumption.claimed.owned);
   }
 
   /** Starts the periodic tasks, which run until the context's signal is aborted. */
@@ -38,11 +38,10 @@ export class Monitor {
         await delay(intervalMs, signal);
       }
     };
-    const transactions = new OpenTransactions(this.#context.logger);
     void every(SAMPLE_MS, () => {
-      transactions.sample(this.#source.consumption.claimed.owned);
       this.#metrics.sample();
       this.#health.sample();
+      this.#transactions.sample();
     });
     void every(REFRESH_MS, () => this.#health.checkZookeeper());
     void every(REFRESH_MS, () => this.#wanted.has('metrics') && this.#metrics.refreshEnds());
