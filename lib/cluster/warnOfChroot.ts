@@ -5,6 +5,7 @@ import type { Context } from '../config/Context';
 import { BROKER_IDS_PATH, CLUSTER_ID_PATH, CONSUMERS_PATH } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import type { Cluster } from './Cluster';
+import { REPEAT_OR_SKIP } from './SetUpWarnings';
 import { clusterIdAt, nullIfDenied } from './ZookeeperRegistry';
 
 /** The maximum number of znodes on one level to search for a chroot. A shared ZooKeeper can have many. */
@@ -58,7 +59,7 @@ async function secondGroupText(
   const advice =
     config['offsets.storage'] === 'zookeeper'
       ? 'Add the chroot. But if the group normally reads these topics without it, ' +
-        'first stop the group and copy its offsets, or it may skip messages'
+        `first stop the group and copy its offsets. Otherwise it may ${REPEAT_OR_SKIP}`
       : 'Add the chroot';
   return (
     `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}. Members with ` +

@@ -42,9 +42,9 @@ export function logEvents(events: Events, logger: Logger, membership: () => keyo
   events.on('partition:failed', (fields) => logger.error('a partition has stopped', fields));
   events.on('offset:reset', (fields) => {
     const { topic, partition, from, to, why } = fields;
-    const move = `moves ${topic}/${partition} from offset ${from} to ${to}`;
+    const move = `offset ${from} is not in the log of ${topic}/${partition}, so reading continues at offset ${to}`;
     if (why === 'none') logger.info('no offset was stored: the position has been looked up', fields);
-    else logger.warn(`the position is not in the log: a reset ${move}`, fields);
+    else logger.warn(move, fields);
   });
   events.on('partition:truncated', (fields) => {
     const { topic, partition, from, to } = fields;

@@ -124,9 +124,8 @@ export interface ConnectorEvents {
     readonly offsets: readonly NextOffset[];
   };
   /**
-   * The connector has chosen where to read a partition, because no offset was stored or the offset is no longer in the
-   * log. It normally follows `auto.offset.reset`. But a partition that may have been added since the group began to
-   * read the topic starts at its first message.
+   * The connector has chosen where to read a partition, because no offset was stored or the offset is not in the log.
+   * It normally follows `auto.offset.reset`, whose description lists the exceptions.
    */
   'offset:reset': TopicPartition & {
     /** The offset that was out of range, or null if no offset was stored. */

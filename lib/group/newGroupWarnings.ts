@@ -1,3 +1,4 @@
+import { REPEAT_OR_SKIP } from '../cluster/SetUpWarnings';
 import { excerpt } from '../common/excerpt';
 import { shortList, without } from '../common/partitionNames';
 import type { Context } from '../config/Context';
@@ -28,7 +29,7 @@ export async function warnOfChangedMembership(
     `group ${excerpt(config['group.id'])} has no offsets in Kafka for ` +
       `${shortList(topics.map((topic) => `"${topic}"`))}, and group.membership=coordinator ignores ` +
       'zookeeper.connect. If this was a ZooKeeper group whose offsets were never moved to Kafka, ' +
-      `it may skip or repeat messages: ${COPY_TO_KAFKA}. Otherwise, just remove zookeeper.connect`,
+      `it may ${REPEAT_OR_SKIP}: ${COPY_TO_KAFKA}. Otherwise, just remove zookeeper.connect`,
   );
 }
 

@@ -1,4 +1,5 @@
 import type { Cluster } from '../../cluster/Cluster';
+import { REPEAT_OR_SKIP } from '../../cluster/SetUpWarnings';
 import { inParallel } from '../../common/inParallel';
 import { keyOf, namesOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
@@ -62,7 +63,7 @@ export function warnOfOffsetsInKafka(
   cluster.setUpWarnings.warn(
     'offsets.storage',
     `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them, ` +
-      'so it may skip or repeat messages. Ignore this warning if they are stale (after a rewind, or a run with ' +
+      `so it may ${REPEAT_OR_SKIP}. Ignore this warning if they are stale (after a rewind, or a run with ` +
       'the wrong settings). If the group normally has offsets.storage=kafka, restart with ' +
       'offsets.storage=kafka and dual.commit.enabled=false. If it is normally a coordinator group, set ' +
       'group.membership=coordinator, or see "Going back after finish" in docs/reference/migrating.md',
@@ -90,8 +91,8 @@ export async function warnOfOffsetsInZookeeper(
   setUpWarnings.warn(
     'offsets.storage',
     `the group's offsets for ${namesOf(ignored)} are only in ZooKeeper, and with ` +
-      'dual.commit.enabled=false this member starts without them, so it may skip or ' +
-      "repeat messages. If you have never moved this group's offsets to Kafka, " +
+      `dual.commit.enabled=false this member starts without them, so it may ${REPEAT_OR_SKIP}. ` +
+      "If you have never moved this group's offsets to Kafka, " +
       COPY_TO_KAFKA,
   );
 }
