@@ -24,6 +24,7 @@ import { PendingFetch } from './PendingFetch';
 import { LINGER_MS, ResponseBuffers } from './ResponseBuffers';
 import { ResponseReader, type ResponseOutcome } from './ResponseReader';
 import type { Stall } from './StalledPartitions';
+import { StartLookUps } from './StartLookUps';
 
 /**
  * If connecting to a broker takes longer than this, the partitions that wait for the connection are reported as
@@ -97,8 +98,8 @@ export interface BrokerFetcherSettings {
 }
 
 /**
- * Fetches messages from one broker, like the JVM's ConsumerFetcherThread. It uses one connection, and has one request
- * in flight at a time. The fetcher ends when it has no partitions left, or at its first connection error. After such an
+ * Fetches messages from one broker, like the JVM's ConsumerFetcherThread. It fetches over one connection, with one
+ * request in flight at a time. The fetcher ends when it has no partitions left, or at its first connection error. After such an
  * error, it hands its partitions back to `ConsumerFetcherManager`.
  */
 export class BrokerFetcher {
@@ -110,6 +111,7 @@ export class BrokerFetcher {
   readonly #broker: string;
   readonly #partitions = new FetcherPartitions();
   readonly #positions: FetchPositions;
+  readonly #starts: StartLookUps;
   readonly #session: FetchSession;
   readonly #buffers: ResponseBuffers;
   readonly #reader: ResponseReader;
@@ -141,6 +143,7 @@ export class BrokerFetcher {
     this.#context = { ...context, signal: this.#stopping.signal };
     this.#settings = settings;
     this.#positions = new FetchPositions(this.#context, this.#partitions);
+    this.#starts = new StartLookUps(this.#context, this.#positions, settings);
     this.#session = new FetchSession(settings.abandonedSessions);
     const isLeader = source !== 'replica';
     const buffers = (this.#buffers = new ResponseBuffers(settings.budget));
@@ -178,7 +181,8 @@ export class BrokerFetcher {
 
   add(partition: PartitionTopicInfo, leader: Leader): void {
     partition.bind(leader.topic);
-    this.#partitions.add(partition, leader);
+    const assigned = this.#partitions.add(partition, leader);
+    if (this.#pending !== null) this.#starts.add(assigned);
     this.#wakeup.wake();
   }
 
@@ -214,6 +218,7 @@ export class BrokerFetcher {
     } catch (error) {
       if (!signal.aborted) this.#lostBroker(error);
     } finally {
+      this.stop();
       this.#pending?.end();
       this.#pending = null;
       onEnd();

@@ -121,11 +121,13 @@ export class FetcherPartitions {
     return this.#partitions.get(assigned.key) === assigned;
   }
 
-  add(partition: PartitionTopicInfo, leader: Leader): void {
+  add(partition: PartitionTopicInfo, leader: Leader): AssignedPartition {
     const key = keyOf(partition);
     this.remove(partition);
-    this.#partitions.set(key, { partition, key, leader, requested: null });
+    const assigned: AssignedPartition = { partition, key, leader, requested: null };
+    this.#partitions.set(key, assigned);
     this.activate(partition);
+    return assigned;
   }
 
   remove(partition: PartitionTopicInfo): void {
