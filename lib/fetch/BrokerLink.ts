@@ -8,6 +8,7 @@ import type { BrokerConnection } from '../kafka/connection/BrokerConnection';
 import type { RequestOptions } from '../kafka/connection/BrokerRequests';
 import { brokerAddress } from '../kafka/connection/brokerVersions';
 import { FETCH, fetchRequest, type FetchArguments, type FetchResponse } from '../kafka/protocol/fetch';
+import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { listOffsetsRequest, type ListedOffset, type OffsetQuery } from '../kafka/protocol/listOffsets';
 import {
   offsetForLeaderEpochRequest,
@@ -81,12 +82,13 @@ export class BrokerLink {
   listOffsets(
     partitions: readonly AssignedPartition[],
     timeOf: (assigned: AssignedPartition) => OffsetQuery['time'],
+    isolationLevel: IsolationLevel,
   ): Promise<ReadonlyMap<string, ListedOffset>> {
     const queries = partitions.map((assigned) => {
       const { topic, partition } = assigned.partition;
       return { topic, partition, time: timeOf(assigned), currentLeaderEpoch: assigned.leader.epoch };
     });
-    return this.#byKey(listOffsetsRequest(queries, this.#context.config['isolation.level']));
+    return this.#byKey(listOffsetsRequest(queries, isolationLevel));
   }
 
   /** Sends an OffsetForLeaderEpoch request, and returns the results by partition key. */

@@ -122,7 +122,7 @@ export class EndOfLogProbe {
     let ending = empty;
     for (const { time, since, why } of WITNESSES) {
       if (version < since || ending.length === 0) continue;
-      const offsets = await link.listOffsets(ending, () => time);
+      const offsets = await link.listOffsets(ending, () => time, this.#context.config['isolation.level']);
       const waiting: AssignedPartition[] = [];
       ending = ending.filter((assigned) => {
         const { offset = null, errorCode = UNSUPPORTED_VERSION } = offsets.get(assigned.key) ?? {};

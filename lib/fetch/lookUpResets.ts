@@ -1,10 +1,12 @@
 import { ConnectorError } from '../common/errors';
+import type { LogPlace } from '../common/partitionArguments';
 import { keyOf } from '../common/partitionNames';
 import type { Context } from '../config/Context';
 import { isoDurationMs } from '../config/isoDuration';
 import { BY_DURATION } from '../config/settings/offsetSettings';
 import { OFFSET_OUT_OF_RANGE } from '../kafka/protocol/errorCodes';
 import { UNKNOWN_SERVER_ERROR } from '../kafka/protocol/errorNames';
+import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { LIST_OFFSETS } from '../kafka/protocol/listOffsets';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
@@ -19,7 +21,21 @@ import { offsetMissing, offsetOutOfRange } from './positionErrors';
 /**
  * The result of an offset reset for one partition: either the new offset and the reason why it was chosen, or an error.
  */
-type Reset = (Exclude<FoundOffset, ConnectorError> & Pick<Start, 'reason'>) | ConnectorError;
+type Reset =
+  | (Exclude<FoundOffset, ConnectorError> & { readonly reason: Start['reason'] | 'out of range' })
+  | ConnectorError;
+
+/** What the partitions of one call of `lookUpResets` share. */
+interface LookUp {
+  /** The place that `auto.offset.reset` names. */
+  readonly place: LogPlace | 'none';
+  /** Sees the logs as the application does, with its `isolation.level`. */
+  readonly source: OffsetSource<PartitionTopicInfo>;
+  /** Sees the whole logs. An offset behind an open transaction is valid, although it cannot be read yet. */
+  readonly wholeLogs: OffsetSource<PartitionTopicInfo>;
+  readonly broker: string;
+  readonly signal: AbortSignal;
+}
 
 /** Looks up new offsets for partitions whose offset is missing or out of range. It does not modify the partitions. */
 export function lookUpResets(
@@ -27,59 +43,66 @@ export function lookUpResets(
   partitions: readonly AssignedPartition[],
   link: BrokerLink,
 ): Promise<Reset[]> {
-  const reset = config['auto.offset.reset'];
-  const source = offsetsAt(link, partitions);
-  if (reset === 'none')
-    return Promise.all(partitions.map((assigned) => refusal(assigned, source, link.broker)));
-  const place =
-    reset === 'smallest' || reset === 'largest'
-      ? reset
-      : Math.floor(Date.now() - (isoDurationMs(reset.slice(BY_DURATION.length)) ?? 0));
+  const lookUp: LookUp = {
+    place: placeOf(config['auto.offset.reset']),
+    source: offsetsAt(link, partitions, config['isolation.level']),
+    wholeLogs: offsetsAt(link, partitions, 'read_uncommitted'),
+    broker: link.broker,
+    signal,
+  };
   return Promise.all(
-    partitions.map(async (assigned) => {
-      const outside = await sideOfLog(assigned.partition, source, link.broker);
-      if (ConnectorError.is(outside)) return outside;
-      const start: Start | ConnectorError =
-        outside === 'before' && reset === 'largest'
-          ? { at: 'first message', reason: 'overtaken' }
-          : await findStart(assigned, source, signal);
-      if (ConnectorError.is(start)) return start;
-      const { at, reason } = start;
-      const isOvershot = outside === 'after' && assigned.partition.fetch.isSoughtAhead;
-      const found = await lookUpOffset(
-        assigned.partition,
-        at === 'first message' ? 'smallest' : isOvershot ? 'largest' : place,
-        source,
-      );
-      if (ConnectorError.is(found)) return found;
-      const { endAtClaim = Infinity } = assigned.partition.evidence;
-      const isLate = at !== 'first message' && reason !== 'out of range' && endAtClaim < found.offset;
-      return { ...found, reason, ...(isLate && { offset: endAtClaim, leaderEpoch: NO_EPOCH }) };
+    partitions.map((assigned) => {
+      const { partition } = assigned;
+      const refused = partition.fetch.outOfRangeOffset;
+      return refused === null ? resetMissing(assigned, lookUp) : resetOutOfRange(partition, refused, lookUp);
     }),
   );
 }
 
-/**
- * Returns on which side of the log a refused offset lies, or null if none was refused. If the offset is in the log after
- * all, returns a retriable error, because a reset would repeat or skip messages for nothing.
- */
-async function sideOfLog(
-  partition: PartitionTopicInfo,
-  { list }: OffsetSource<PartitionTopicInfo>,
-  broker: string,
-): Promise<'before' | 'after' | null | ConnectorError> {
-  const offset = partition.fetch.outOfRangeOffset;
-  if (offset === null) return null;
-  const start = await list(partition, 'smallest');
+function placeOf(reset: Context['config']['auto.offset.reset']): LookUp['place'] {
+  if (reset === 'smallest' || reset === 'largest' || reset === 'none') return reset;
+  return Math.floor(Date.now() - (isoDurationMs(reset.slice(BY_DURATION.length)) ?? 0));
+}
+
+/** Looks up where a partition without an offset starts. */
+async function resetMissing(assigned: AssignedPartition, { place, source, signal }: LookUp): Promise<Reset> {
+  const { partition, leader } = assigned;
+  if (place === 'none') return offsetMissing(partition, leader.topic.isRecreated);
+  const start = await findStart(assigned, source, signal);
   if (ConnectorError.is(start)) return start;
-  if (offset < start.offset) return 'before';
-  const end = await list(partition, 'largest');
+  const { at, reason } = start;
+  const found = await lookUpOffset(partition, at === 'first message' ? 'smallest' : place, source);
+  if (ConnectorError.is(found)) return found;
+  const { endAtClaim = Infinity } = partition.evidence;
+  const isLate = at !== 'first message' && endAtClaim < found.offset;
+  return isLate ? { offset: endAtClaim, leaderEpoch: NO_EPOCH, reason } : { ...found, reason };
+}
+
+/** Looks up where a partition continues after its leader has reported `offset` as out of range. */
+async function resetOutOfRange(
+  partition: PartitionTopicInfo,
+  offset: number,
+  { place, source, wholeLogs, broker }: LookUp,
+): Promise<Reset> {
+  const start = await wholeLogs.list(partition, 'smallest');
+  if (ConnectorError.is(start)) return start;
+  const end = await wholeLogs.list(partition, 'largest');
   if (ConnectorError.is(end)) return end;
-  return offset > end.offset ? 'after' : partitionFailure(partition, offset, OFFSET_OUT_OF_RANGE, broker);
+  // If the offset is in the log after all, a reset would repeat or skip messages for nothing. This error is retriable.
+  if (offset >= start.offset && offset <= end.offset)
+    return partitionFailure(partition, offset, OFFSET_OUT_OF_RANGE, broker);
+  if (place === 'none') return offsetOutOfRange(partition, offset, { start: start.offset, end: end.offset });
+
+  const reason = 'out of range';
+  // Retention has deleted the next message. Even a reader that has started at the end wants the remaining ones.
+  if (offset < start.offset && typeof place !== 'number') return { ...start, reason };
+  const hasOvershot = offset > end.offset && partition.fetch.isSoughtAhead;
+  const found = await lookUpOffset(partition, hasOvershot ? 'largest' : place, source);
+  return ConnectorError.is(found) ? found : { ...found, reason };
 }
 
 /**
- * Decides whether a partition without a valid offset starts at its first message or follows `auto.offset.reset`.
+ * Decides whether a partition without an offset starts at its first message or follows `auto.offset.reset`.
  *
  * A partition that was created after the group began to read the topic starts at its first message (see `startOf`). If
  * the partition's age is not known, this function infers it from the timestamps of its messages.
@@ -89,13 +112,9 @@ async function findStart(
   source: OffsetSource<PartitionTopicInfo>,
   signal: AbortSignal,
 ): Promise<Start | ConnectorError> {
-  const known = {
-    ...partition.evidence,
-    isOutOfRange: partition.fetch.outOfRangeOffset !== null,
-    isRecreated: leader.topic.isRecreated,
-  };
+  const known = { ...partition.evidence, isRecreated: leader.topic.isRecreated };
   const start = startOf(known);
-  if (start.reason === 'out of range' || start.reason === 'recreated') return start;
+  if (start.reason === 'recreated') return start;
   if (start.reason === 'added' && (await known.provesOld?.(signal)) !== true) return start;
   const hasOlderMessages = await findOlderMessages(partition, source);
   if (ConnectorError.is(hasOlderMessages)) return hasOlderMessages;
@@ -121,10 +140,15 @@ async function findOlderMessages(
 function offsetsAt(
   link: BrokerLink,
   partitions: readonly AssignedPartition[],
+  isolationLevel: IsolationLevel,
 ): OffsetSource<PartitionTopicInfo> {
   const list = askedTogether<PartitionTopicInfo>(async (questions) => {
     const asked = partitions.filter(({ key }) => questions.has(key));
-    const offsets = await link.listOffsets(asked, ({ key }) => questions.get(key)?.query ?? 'largest');
+    const offsets = await link.listOffsets(
+      asked,
+      ({ key }) => questions.get(key)?.query ?? 'largest',
+      isolationLevel,
+    );
     for (const { at, resolve } of questions.values()) {
       const {
         offset = null,
@@ -142,24 +166,4 @@ function offsetsAt(
     find: askedTogether((questions) => link.findMessages(questions.values())),
     version: () => link.connection.versions.of(LIST_OFFSETS),
   };
-}
-
-/**
- * Returns the error for a missing or out-of-range offset with `auto.offset.reset=none`. It looks up the log's start and
- * end offsets, both to confirm that the offset is out of range and to tell the application where it can continue.
- */
-async function refusal(
-  { partition, leader }: AssignedPartition,
-  { list }: OffsetSource<PartitionTopicInfo>,
-  broker: string,
-): Promise<ConnectorError> {
-  const offset = partition.fetch.outOfRangeOffset;
-  if (offset === null) return offsetMissing(partition, leader.topic.isRecreated);
-  const start = await list(partition, 'smallest');
-  if (ConnectorError.is(start)) return start;
-  const end = await list(partition, 'largest');
-  if (ConnectorError.is(end)) return end;
-  return offset >= start.offset && offset <= end.offset
-    ? partitionFailure(partition, offset, OFFSET_OUT_OF_RANGE, broker)
-    : offsetOutOfRange(partition, offset, { start: start.offset, end: end.offset });
 }

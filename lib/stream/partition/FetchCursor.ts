@@ -122,6 +122,11 @@ export class FetchCursor {
     this.#validatedEpoch = leaderEpoch;
   }
 
+  /** Records that the application has chosen the fetch offset while the partition was being read. */
+  sought(): void {
+    this.isSoughtAhead = this.#highWatermark >= 0 && (this.#offset ?? 0) > this.#highWatermark;
+  }
+
   /** Records that the leader has accepted the fetch offset. */
   accepted(): void {
     this.isSoughtAhead = false;
@@ -160,6 +165,7 @@ export class FetchCursor {
 
   restartAt(offset: number | null, history: LogHistory): void {
     this.#revision += 1;
+    if (offset !== this.#offset) this.isSoughtAhead = false;
     this.#offset = offset;
     if (history !== this.#history) this.#validatedEpoch = NO_EPOCH;
     this.#history = history;
@@ -171,7 +177,6 @@ export class FetchCursor {
   resetTo(offset: number, history: LogHistory): void {
     const isAutoReset = this.offset === null;
     this.restartAt(offset, history);
-    this.isSoughtAhead = false;
     if (isAutoReset) this.#status = 'reset';
   }
 

@@ -32,7 +32,6 @@ export const NO_EVIDENCE: StartEvidence = { isAdded: false, hasCommitted: false 
 
 /** What the partition's leader has reported about its log. */
 interface LogEvidence {
-  readonly isOutOfRange: boolean;
   readonly isRecreated: boolean;
   /**
    * True if the partition has a message from before the group began to read the topic (`readSinceMs`). Undefined if
@@ -44,18 +43,16 @@ interface LogEvidence {
 export type Start =
   | {
       readonly at: 'first message';
-      readonly reason: 'overtaken' | 'recreated' | 'added' | 'only new messages' | 'in doubt';
+      readonly reason: 'recreated' | 'added' | 'only new messages' | 'in doubt';
     }
-  | { readonly at: 'auto.offset.reset'; readonly reason: 'out of range' | 'old partition' | 'new group' };
+  | { readonly at: 'auto.offset.reset'; readonly reason: 'old partition' | 'new group' };
 
 /**
- * Decides where reading starts in a partition that has no valid offset. `auto.offset.reset` may skip messages, so it
- * applies in only two cases: the offset is out of range, or the partition existed before the group began to read its
- * topic. Newer partitions start at their first message.
+ * Decides where reading starts in a partition that has no offset. `auto.offset.reset` may skip messages, so it applies
+ * only if the partition existed before the group began to read its topic. Newer partitions start at their first message.
  */
 export function startOf(evidence: StartEvidence & LogEvidence): Start {
-  const { isOutOfRange, isRecreated, isAdded, hasOlderMessages, hasCommitted } = evidence;
-  if (isOutOfRange) return { at: 'auto.offset.reset', reason: 'out of range' };
+  const { isRecreated, isAdded, hasOlderMessages, hasCommitted } = evidence;
   if (isRecreated) return { at: 'first message', reason: 'recreated' };
   if (isAdded) return { at: 'first message', reason: 'added' };
   if (hasOlderMessages === false) return { at: 'first message', reason: 'only new messages' };

@@ -29,7 +29,6 @@ const DEFAULTS = {
   'zookeeper.session.timeout.ms': 6000,
   'zookeeper.connection.timeout.ms': 15_000,
   'rebalance.backoff.ms': 500,
-  'auto.offset.reset': 'smallest',
   'auto.commit.interval.ms': 600_000,
 } as const;
 

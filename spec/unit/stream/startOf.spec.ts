@@ -16,14 +16,8 @@ describe('startOf', () => {
     [{ isAdded: true, hasCommitted: true, hasOlderMessages: true }, 'first message', 'added'],
     [{ isRecreated: true }, 'first message', 'recreated'],
     [{ isRecreated: true, isAdded: true, hasOlderMessages: true }, 'first message', 'recreated'],
-    [{ isOutOfRange: true }, 'auto.offset.reset', 'out of range'],
-    [
-      { isOutOfRange: true, isRecreated: true, isAdded: true, hasOlderMessages: false },
-      'auto.offset.reset',
-      'out of range',
-    ],
   ])('with %j, chooses %s (%s)', (evidence, at, reason) => {
-    expect(startOf({ ...NO_EVIDENCE, isOutOfRange: false, isRecreated: false, ...evidence })).toEqual({
+    expect(startOf({ ...NO_EVIDENCE, isRecreated: false, ...evidence })).toEqual({
       at,
       reason,
     });
