@@ -33,13 +33,18 @@ async function consume(
   for (;;) {
     try {
       for await (const { topic, partition, offset, value } of stream) {
-        console.log(`${stream.threadId}  ${topic}/${partition}  offset ${offset}  ${JSON.stringify(value)}`);
+        console.log(`${stream.threadId}  ${topic}/${partition}  offset ${offset}  ${asJson(value)}`);
       }
       return; // the connector was shut down
     } catch (error) {
       await skip(connector, error);
     }
   }
+}
+
+/** `decoders.json` returns integers beyond 2^53 as bigints, for which `JSON.stringify` throws. They are printed as strings. */
+function asJson(value: unknown): string {
+  return JSON.stringify(value, (_, field: unknown) => (typeof field === 'bigint' ? String(field) : field));
 }
 
 /** The partition of the message is stopped until `seek`. The others continue with the next loop. */

@@ -56,6 +56,60 @@ describe('decoders.json', () => {
     expect(() => decoded(decoders.json(later))).toThrow('returns true or false');
     expect(() => decoders.json({} as never)).toThrow('takes a function');
   });
+
+  it.each<[string, unknown]>([
+    ['{"id":9007199254740993}', { id: 9007199254740993n }],
+    ['[1234567890123456789, 1234567890123456790]', [1234567890123456789n, 1234567890123456790n]],
+    ['9007199254740993', 9007199254740993n],
+    ['-9007199254740993', -9007199254740993n],
+    ['[9007199254740991,-9007199254740991,9007199254740992]', [2 ** 53 - 1, 1 - 2 ** 53, 2n ** 53n]],
+    [`1${'0'.repeat(400)}`, 10n ** 400n],
+    [
+      '[9007199254740992.0,9007199254740992e0,1e21,0.1234567890123456]',
+      [2 ** 53, 2 ** 53, 1e21, 0.1234567890123456],
+    ],
+    [
+      String.raw`["9007199254740993","\":9007199254740993,","\\",9007199254740993,"12n"]`,
+      ['9007199254740993', '":9007199254740993,', '\\', 9007199254740993n, '12n'],
+    ],
+    [
+      '{"9007199254740993":{"12n":[9007199254740993]}}',
+      { '9007199254740993': { '12n': [9007199254740993n] } },
+    ],
+  ])('returns bigints only for integers that a number may round (%#)', (text, value) => {
+    expect(decoded(decoders.json, text)).toEqual(value);
+  });
+
+  it('keeps __proto__ as an ordinary key beside a bigint', () => {
+    const value = decoded(decoders.json<object>, '{"__proto__":{"id":9007199254740993}}');
+    expect(Object.entries(value)).toEqual([['__proto__', { id: 9007199254740993n }]]);
+    expect('id' in value).toBe(false);
+  });
+
+  it('finds a large integer that is nested more deeply than the call stack allows', () => {
+    let value = decoded(decoders.json, `${'['.repeat(20_000)}9007199254740993${']'.repeat(20_000)}`);
+    while (Array.isArray(value)) value = value[0];
+    expect(value).toBe(9007199254740993n);
+  });
+
+  it.each(['{9007199254740993:1}', '[9007199254740993,]', '[09007199254740993]'])(
+    'refuses %s as JSON.parse does',
+    (text) => {
+      expect(() => decoded(decoders.json, text)).toThrow(SyntaxError);
+    },
+  );
+
+  it('reads a string of 10 MB that has many digits', () => {
+    expect(decoded(decoders.json<string>, `"${'1'.repeat(10_000_000)}"`)).toHaveLength(10_000_000);
+  });
+
+  it('says if a value that the check rejects contains a bigint', () => {
+    const isEven = (value: unknown): boolean => (value as Order).id % 2 === 0;
+    const large = '{"id":9007199254740993}';
+    expect(() => decoded(decoders.json(isOrder), large)).toThrow('contains a bigint');
+    expect(() => decoded(decoders.json(isEven), large)).toThrow(/contains a bigint.*Cannot mix BigInt/);
+    expect(() => decoded(decoders.json(isEven))).toThrow(/check of decoders.json$/);
+  });
 });
 
 describe('decoders.borrowing', () => {
