@@ -1,5 +1,5 @@
-import { isGenerator, NO_GENERATOR } from '../common/isGenerator';
 import { MAX_INT } from '../common/delay';
+import { isGeneratorFunction, NO_GENERATOR } from '../common/isGeneratorFunction';
 import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
 import type {
@@ -39,8 +39,10 @@ const until: Rule = (value) =>
   value === 'end' || (Array.isArray(value) && value.every(isNextOffset))
     ? null
     : "'end' or a list of { topic, partition, nextOffset } with whole numbers, as admin.listOffsets returns it";
-const aFunction: Rule = (value) =>
-  typeof value !== 'function' ? 'a function' : isGenerator(value) ? NO_GENERATOR : null;
+const aFunction: Rule = (value) => {
+  if (isGeneratorFunction(value)) return NO_GENERATOR;
+  return typeof value === 'function' ? null : 'a function';
+};
 const BATCH_RULES = {
   maxMessages: wholeFrom(1),
   minMessages: wholeFrom(1),
@@ -169,7 +171,7 @@ export function signalProblem(signal: unknown): string | null {
 }
 
 export function assertWork(loop: 'forEach' | 'forEachBatch', work: unknown): void {
-  if (isGenerator(work)) throw wrongArguments([`${loop} takes ${NO_GENERATOR}`]);
+  if (isGeneratorFunction(work)) throw wrongArguments([`${loop} takes ${NO_GENERATOR}`]);
   if (typeof work === 'function') return;
   const handler = ['eachMessage', 'eachBatch'].find((name) => name in Object(work));
   const got =

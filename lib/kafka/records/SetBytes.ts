@@ -32,10 +32,15 @@ const WINDOW_BYTES = 64 * 1024;
 const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
 /** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */
 const MAX_LOOP_BYTES = 40;
+const EMPTY = Buffer.alloc(0);
 
 /**
  * Wraps the fetched or decompressed bytes of a message set, and creates the Buffers for keys, values and headers. Every
  * Buffer that the application may keep comes from `share`, `shareSmall` or `keep`, and its contents never change.
+ *
+ * Memory that several messages share is marked as untransferable, as Node's Buffer pool is. Transferring one message's
+ * buffer to a thread would otherwise detach it, which empties all views of it. The mark does not stop every way to
+ * detach a buffer: on Node 20, a web byte stream ignores it.
  */
 export class SetBytes {
   readonly bytes: Buffer;
@@ -46,14 +51,17 @@ export class SetBytes {
   /* `bytes.buffer` and `bytes.byteOffset` are cached here, because these getters are slow. */
   readonly #buffer: ArrayBufferLike;
   readonly #byteOffset: number;
+  /** The original length of `bytes`. */
+  readonly #sizeBytes: number;
   /**
    * The memory from which the application's Buffers are created as views: either the original memory, or a copy of a
-   * part of it. It holds the contents of `bytes[#sharedFrom..#sharedTo)`. Adding `#shift` to a position in `bytes`
-   * gives the position in this memory.
+   * part of it. Its view `#sharedBytes` has the contents of `bytes` from `#sharedFrom` on. Adding `#shift` to a position
+   * in `bytes` gives the position in this memory.
    */
   #shared: ArrayBufferLike;
-  #sharedFrom = 0;
-  #sharedTo = -1;
+  /** If the application detaches a window, its length becomes 0, so that the next key or value starts a new one. */
+  #sharedBytes: Buffer = EMPTY;
+  #sharedFrom = -1;
   #shift: number;
   /** True once `share` has been called, which means that the application gets message values as Buffers. */
   #sharesValues = false;
@@ -63,6 +71,7 @@ export class SetBytes {
     this.sharing = sharing;
     this.#shared = this.#buffer = bytes.buffer;
     this.#shift = this.#byteOffset = bytes.byteOffset;
+    this.#sizeBytes = bytes.length;
   }
 
   /**
@@ -75,7 +84,12 @@ export class SetBytes {
 
   /** True if the application may hold a view of the original bytes, which must then not be overwritten. */
   get isShared(): boolean {
-    return this.sharing === 'views' && this.#sharedTo >= 0;
+    return this.sharing === 'views' && this.#sharedFrom >= 0;
+  }
+
+  /** True if the application has detached the memory of `bytes`, which now looks empty. */
+  get isDetached(): boolean {
+    return this.bytes.length < this.#sizeBytes;
   }
 
   /**
@@ -99,7 +113,8 @@ export class SetBytes {
    * the Buffer is only the input of a decoder. Use `share` for a value that the application receives as a Buffer.
    */
   keep(at: number, sizeBytes: number): Buffer {
-    if ((at + sizeBytes > this.#sharedTo || at < this.#sharedFrom) && !this.#shareFrom(at, sizeBytes))
+    const from = at - this.#sharedFrom;
+    if ((from + sizeBytes > this.#sharedBytes.length || from < 0) && !this.#shareFrom(at, sizeBytes))
       return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
   }
@@ -110,7 +125,8 @@ export class SetBytes {
    * values as views of that same buffer.
    */
   shareSmall(at: number, sizeBytes: number): Buffer {
-    if (!this.#sharesValues || at + sizeBytes > this.#sharedTo || at < this.#sharedFrom)
+    const from = at - this.#sharedFrom;
+    if (!this.#sharesValues || from + sizeBytes > this.#sharedBytes.length || from < 0)
       return this.#copy(at, sizeBytes);
     return bufferOver(this.#shared, this.#shift + at, sizeBytes);
   }
@@ -122,7 +138,8 @@ export class SetBytes {
   dropWindow(): void {
     if (this.sharing !== 'windows') return;
     this.#shared = this.#buffer;
-    this.#sharedTo = -1;
+    this.#sharedBytes = EMPTY;
+    this.#sharedFrom = -1;
   }
 
   /**
@@ -132,17 +149,18 @@ export class SetBytes {
    */
   #shareFrom(at: number, sizeBytes: number): boolean {
     if (this.sharing === 'views') {
-      protect(this.#buffer);
-      this.#sharedTo = this.bytes.length;
+      markAsUntransferable(this.#buffer);
+      this.#sharedBytes = this.bytes;
+      this.#sharedFrom = 0;
       return true;
     }
     if (this.sharing === 'copies' || sizeBytes > MAX_FIELD_IN_WINDOW) return false;
     const window = this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at));
-    protect(window.buffer);
     this.#shared = window.buffer;
+    markAsUntransferable(this.#shared);
     this.#shift = window.byteOffset - at;
     this.#sharedFrom = at;
-    this.#sharedTo = at + window.length;
+    this.#sharedBytes = window;
     return true;
   }
 
@@ -155,13 +173,4 @@ export class SetBytes {
   }
 }
 
-/** Transferring one message's buffer to a thread would empty all other messages in it. Node protects its pool likewise. */
-function protect(buffer: ArrayBufferLike): void {
-  try {
-    markAsUntransferable(buffer);
-  } catch {
-    // Other runtimes may not implement it.
-  }
-}
-
-export const NO_BYTES = new SetBytes(Buffer.alloc(0));
+export const NO_BYTES = new SetBytes(EMPTY);

@@ -1,3 +1,5 @@
+import { markAsUntransferable } from 'node:worker_threads';
+
 import type { Message } from '../../common/types';
 import { MISSING, NO_HEADERS, type MessageHeader } from '../../kafka/records/MessageFields';
 import { PlainMessage } from '../PlainMessage';
@@ -58,6 +60,8 @@ export function pack(at: Pick<Message, 'topic' | 'partition'>, messages: readonl
 
 export function unpack({ topic, partition, numbers, bytes, headerKeys }: PackedMessages): Message[] {
   const memory = bytes.buffer;
+  // Otherwise, work that transfers one message's buffer to another thread would empty all messages.
+  markAsUntransferable(memory);
   let numberAt = 0;
   let byteAt = 0;
   let headerAt = 0;

@@ -4,7 +4,7 @@
  */
 import { getEnvironmentData, parentPort, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 
-import { isGenerator, NO_GENERATOR } from '../../common/isGenerator';
+import { isGeneratorFunction, NO_GENERATOR } from '../../common/isGeneratorFunction';
 import type { AttemptContext, Message, Work } from '../../common/types';
 import { packError, unpackError, type PackedError } from './packedError';
 import { unpack } from './packedMessages';
@@ -59,7 +59,7 @@ async function load(url: string): Promise<ThreadWork> {
   const { default: exported } = (await import(url)) as { default?: { default?: unknown } };
   // If the module was compiled from `export default` to CommonJS, the function is in `default.default`.
   const work = typeof exported === 'function' ? exported : exported?.default;
-  if (isGenerator(work)) throw new TypeError(`it must export ${NO_GENERATOR}`);
+  if (isGeneratorFunction(work)) throw new TypeError(`it must export ${NO_GENERATOR}`);
   if (typeof work === 'function') return work as ThreadWork;
   throw new TypeError(
     'it must export a function, with "export default function (message) {}" or "module.exports = function (message) {}"',
@@ -72,6 +72,7 @@ async function run(
   progress: SharedProgress,
 ): Promise<void> {
   const batch = unpack(messages);
+  const packedBytes = messages.bytes.length;
   const startMs = performance.now();
   let error: PackedError | null = null;
   isRunning = true;
@@ -84,7 +85,8 @@ async function run(
       const result = work(message, context);
       if (typeof result === 'object') await (result as PromiseLike<unknown>);
       progress.finish();
-      if (performance.now() - startMs > MAX_BATCH_MS) break;
+      // If the work has detached the buffer that all messages share, the rest are empty. The main thread sends them again.
+      if (messages.bytes.length < packedBytes || performance.now() - startMs > MAX_BATCH_MS) break;
     }
   } catch (thrown) {
     error = packError(thrown);
