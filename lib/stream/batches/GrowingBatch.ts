@@ -1,7 +1,8 @@
 import type { Message } from '../../common/types';
-import type { CurrentMessage, MessageFields } from '../../kafka/records/MessageFields';
+import { NO_HEADERS, type CurrentMessage, type MessageFields } from '../../kafka/records/MessageFields';
 import type { Receiver } from '../../kafka/records/RecordReader';
 import type { MessageDecoder } from '../decoders';
+import { headerBytesOf } from '../memory/messageBytes';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { PlainMessage, type Origin } from '../PlainMessage';
 
@@ -14,7 +15,8 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
   /** The size of the keys and values before decoding. */
   bytes = 0;
   readonly maxMessages: number;
-  readonly maxBytes: number;
+  /** The limit for `bytes`. It shrinks by the memory that the messages' headers take. */
+  maxBytes: number;
   readonly topic: string;
   readonly partition: number;
   readonly highWatermark: number;
@@ -45,6 +47,7 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
   add(message: Message<K, V>, sizeBytes: number): void {
     this.messages.push(message);
     this.bytes += sizeBytes;
+    if (message.headers !== NO_HEADERS) this.maxBytes -= headerBytesOf(message);
   }
 
   receiveBuffers(

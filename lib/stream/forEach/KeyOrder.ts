@@ -42,7 +42,7 @@ export class KeyOrder {
     let waiting = this.#waiting.get(task.key);
     if (waiting === undefined) {
       this.#waiting.set(task.key, null);
-      if (this.#pinningIndex < task.index && (this.#passedBytes += bytesOf(task)) >= MAX_WAITING_BYTES)
+      if (this.#pinningIndex < task.index && (this.#passedBytes += task.bytes) >= MAX_WAITING_BYTES)
         this.unpin();
       return true;
     }
@@ -87,7 +87,7 @@ export class KeyOrder {
     const at = this.#ready.findIndex(mayStart);
     if (at < 0) return undefined;
     const task = at === 0 ? this.#ready.shift() : this.#ready.splice(at, 1)[0];
-    if (task !== undefined) this.#waitingBytes -= bytesOf(task);
+    if (task !== undefined) this.#waitingBytes -= task.bytes;
     return task;
   }
 
@@ -102,7 +102,7 @@ export class KeyOrder {
 
   #addTo(tasks: Task[] | KeyQueue, task: Task): void {
     this.#pinningIndex = Math.min(this.#pinningIndex, task.index);
-    this.#waitingBytes += bytesOf(task);
+    this.#waitingBytes += task.bytes;
     tasks.push(task);
   }
 }
@@ -119,13 +119,4 @@ function detached(message: Message): Message {
 
 function copyOf(bytes: Buffer | null): Buffer | null {
   return bytes === null ? null : Buffer.from(bytes);
-}
-
-function bytesOf({ messages }: Task): number {
-  let bytes = 0;
-  for (const { key, value, headers } of messages) {
-    bytes += (key?.length ?? 0) + (value?.length ?? 0);
-    for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
-  }
-  return bytes;
 }

@@ -50,7 +50,7 @@ export class MemoryBudget {
   inflatedBytes = 0;
   /** The total size of the reusable response buffers, whether or not they are in use. */
   pooledBytes = 0;
-  /** The limit for the total size of the keys and values in the batches that one stream is processing. */
+  /** The limit for the total size of the keys, values and headers in the batches that one stream is processing. */
   batchBytes: number;
   readonly #limitBytes: number;
   readonly #logger: Logger;

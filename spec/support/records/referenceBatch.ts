@@ -31,6 +31,8 @@ interface BatchContext {
   readonly inflate: (codec: number, payload: Buffer) => Buffer;
 }
 
+const MAX_HEADERS = 10_000n;
+
 interface BatchHeader {
   readonly firstOffset: bigint;
   readonly lastOffset: bigint;
@@ -180,7 +182,7 @@ function placeRecord(header: BatchHeader, bytes: Buffer): PlacedRecord {
     try {
       const key = reader.sized(reader.varint(32));
       const value = reader.sized(reader.varint(32));
-      const headers = readHeaders(reader);
+      const headers = readHeaders(reader, offset);
       if (reader.left > 0) throw new Unreadable('bytes after the headers');
       return { offset, key, value, ...timeOf(header, delta), headers };
     } catch (error) {
@@ -191,9 +193,15 @@ function placeRecord(header: BatchHeader, bytes: Buffer): PlacedRecord {
   return { offset, content };
 }
 
-function readHeaders(reader: SlowReader): ReferenceHeader[] {
+function readHeaders(reader: SlowReader, offset: bigint): ReferenceHeader[] {
   const count = reader.varint(32);
   if (count < 0n) throw new Unreadable(`${count} headers`);
+  // A count whose headers cannot fit is damage, which the loop finds.
+  if (count > MAX_HEADERS && 2n * count <= reader.left)
+    throw new DecodingError('MESSAGE_TOO_LARGE', `${count} headers`, {
+      firstOffset: offset,
+      lastOffset: offset,
+    });
   const headers: ReferenceHeader[] = [];
   for (let n = 0n; n < count; n += 1n) {
     const key = reader.take(reader.varint(32)).toString('utf8');
