@@ -121,7 +121,7 @@ export function startStream(
   lease = VALID_LEASE,
   cluster: Pick<Cluster, 'lookUpOffsets'> = NO_BROKERS,
 ): void {
-  stream.start({ lease, cluster });
+  stream.start({ lease, cluster, confirmEmpty: () => Promise.resolve() });
   stream.settle();
 }
 
