@@ -26,11 +26,11 @@ export interface ConsumerRebalanceListener {
    * connector has tried to commit the offsets. No other member owns the partitions yet, so `commitOffsets` can still
    * commit offsets.
    *
-   * The callback runs in every rebalance that changes something, with these exceptions:
+   * The callback runs in every rebalance that changes something. In a ZooKeeper group, it is skipped if the rebalance
+   * was caused by a topic that this member does not consume, and this member's partitions stay the same.
    *
-   * - In a ZooKeeper group, it is skipped if the rebalance was caused by a topic that this member does not consume, and
-   *   this member's partitions stay the same.
-   * - It is not called by `shutdown()`, or by a rebalance that `shutdown()` interrupts.
+   * `shutdown()` calls it too, if the member owns partitions for which an interrupted rebalance has not just called it.
+   * If the callback throws then, the error is logged, and the shutdown continues.
    *
    * @param owned - the member's partitions, by topic. The map is empty in the first rebalance and after a lost session.
    *   For a connector without a group, the map has only the partitions that are being released.

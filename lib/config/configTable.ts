@@ -68,6 +68,15 @@ const DEFAULTS_WITHOUT_ID: ReadonlyMap<string, Setting['default']> = new Map<Con
   ['auto.offset.reset', 'largest'],
 ]);
 
+/** The defaults that apply with `group.membership=migrating` instead of those of a ZooKeeper group. */
+const DEFAULTS_WHILE_MIGRATING: ReadonlyMap<string, Setting['default']> = new Map<
+  ConfigKey,
+  Setting['default']
+>([
+  // A member must not wait for its messages longer than the coordinator waits for the member.
+  ['rebalance.drain.timeout.ms', CONFIG_TABLE['rebalance.drain.timeout.ms'].inCoordinatorGroups.default],
+]);
+
 /**
  * True if the setting has an effect in a connector whose `group.membership` is `kind`.
  *
@@ -88,13 +97,11 @@ export function settingsFor(kind: MemberKind | undefined, hasGroupId = true): Se
       // `bootstrap.servers`. That setting is required, as it is in a coordinator group.
       const isLikeJava = hasJavaRules(kind) || (kind === 'migrating' && name === 'bootstrap.servers');
       const setting = { ...general, ...(isLikeJava && general.inCoordinatorGroups) };
-      // A migrating member must not wait longer than the coordinator waits for it.
-      if (kind === 'migrating' && name === 'rebalance.drain.timeout.ms')
-        Object.assign(setting, { default: CONFIG_TABLE[name].inCoordinatorGroups.default });
       const withoutId = hasNoGroup(kind) && !hasGroupId ? DEFAULTS_WITHOUT_ID.get(name) : undefined;
-      // The cast is safe, because the values in `inCoordinatorGroups` and DEFAULTS_WITHOUT_ID have the same types as
-      // the fields that they replace.
-      return [name, { ...setting, default: withoutId ?? setting.default } as Setting];
+      const whileMigrating = kind === 'migrating' ? DEFAULTS_WHILE_MIGRATING.get(name) : undefined;
+      // The cast is safe, because the values in `inCoordinatorGroups` and in the two maps of defaults have the same
+      // types as the fields that they replace.
+      return [name, { ...setting, default: withoutId ?? whileMigrating ?? setting.default } as Setting];
     }),
   );
 }

@@ -1,54 +1,122 @@
 import { Deadline } from '../common/Deadline';
-import { delay } from '../common/delay';
-import { untilAborted } from '../common/signals';
+import { delay, type MonotonicMs } from '../common/delay';
 import type { ResolvedConfig } from '../config/configTable';
 import type { Context } from '../config/Context';
+
+/** A drain timeout, and how a warning refers to it. */
+export interface DrainLimit {
+  readonly ms: number;
+  readonly name: string;
+}
 
 /**
  * A Scala connector makes its last claim 6 s after its first, and then gives up. In a group that may have one, the
  * messages and the rebalance listener each get only this long.
  */
-export const SHORT_MS = 2_000;
-export const SHORT_LIMIT = `${SHORT_MS} ms, the default of rebalance.drain.timeout.ms beside Scala or 1.x members`;
+const BESIDE_FOREIGN_MEMBERS: DrainLimit = {
+  ms: 2_000,
+  name: '2000 ms, the default of rebalance.drain.timeout.ms beside Scala or 1.x members',
+};
+export const { ms: SHORT_MS, name: SHORT_LIMIT } = BESIDE_FOREIGN_MEMBERS;
+/** How often a longer wait checks whether a foreign member has joined. */
 const CHECK_MS = 500;
+/** A shutdown that has waited this long logs what it is waiting for. */
+const WARN_AFTER_MS = 2_000;
 
-/** Returns true if the drain timeout may be cut to `SHORT_MS`. A timeout that the user has set never is. */
-export function givesWay(config: ResolvedConfig): boolean {
-  const isInZookeeper = ['zookeeper', 'migrating'].includes(config['group.membership']);
-  return isInZookeeper && !config.given.has('rebalance.drain.timeout.ms');
+/** Returns the shortest drain timeout that can apply with these settings, whoever joins the group. */
+export function shortestDrain(config: ResolvedConfig): DrainLimit {
+  return givesWay(config) ? BESIDE_FOREIGN_MEMBERS : configuredDrain(config);
 }
 
-/** Decides how long a rebalance or shutdown waits for the application's messages, or for its listener. */
+function configuredDrain(config: ResolvedConfig): DrainLimit {
+  const ms = config['rebalance.drain.timeout.ms'];
+  return { ms, name: `rebalance.drain.timeout.ms (${ms})` };
+}
+
+/** Returns true if a foreign member shortens the drain timeout. It never shortens one that the user has set. */
+export function givesWay(config: ResolvedConfig): boolean {
+  return (
+    ['zookeeper', 'migrating'].includes(config['group.membership']) &&
+    !config.given.has('rebalance.drain.timeout.ms') &&
+    config['rebalance.drain.timeout.ms'] > BESIDE_FOREIGN_MEMBERS.ms
+  );
+}
+
+/** Decides how long a rebalance or shutdown waits for the application's messages, or for its rebalance listener. */
 export class DrainTimeout {
-  readonly ms: number;
+  /** The limit that applies unless the group has a foreign member. */
+  readonly longest: DrainLimit;
   readonly #context: Context;
   readonly #hasForeignMembers: () => Promise<boolean>;
+  #runningWaits = 0;
+  #lastEndedMs: MonotonicMs = -Infinity;
 
+  /** @param hasForeignMembers - see `GroupMembership.hasForeignMembers` */
   constructor(context: Context, hasForeignMembers: () => Promise<boolean>) {
-    this.ms = context.config['rebalance.drain.timeout.ms'];
+    this.longest = configuredDrain(context.config);
     this.#context = context;
     this.#hasForeignMembers = hasForeignMembers;
   }
 
-  /** Resolves when the time is up or the signal is aborted. The result names the limit, for a warning. */
-  async over(what: string, spentMs: number, signal: AbortSignal): Promise<string> {
-    const { config, logger, signal: closing } = this.#context;
-    const limit = `rebalance.drain.timeout.ms (${this.ms})`;
-    const deadline = new Deadline(this.ms - spentMs);
-    const isDefault = !config.given.has('rebalance.drain.timeout.ms');
-    let hasWarned = false;
-    await delay(Math.ceil(Math.min(this.ms, isDefault ? SHORT_MS : Infinity) - spentMs), signal);
-    while (isDefault && !signal.aborted && !deadline.isOver) {
-      if (await untilAborted(this.#hasForeignMembers(), signal).catch(() => false)) return SHORT_LIMIT;
-      if (closing.aborted && !hasWarned && !signal.aborted) {
-        hasWarned = true;
-        logger.warn(
-          `shutdown() is still waiting for ${what}, up to ${limit}. ` +
-            'If that code awaits shutdown(), each waits for the other: call it without await',
-        );
-      }
-      await delay(Math.ceil(Math.min(CHECK_MS, deadline.leftMs)), signal);
-    }
-    return limit;
+  /** How long ago the last wait for the application ended. It is 0 during a wait. */
+  get idleMs(): number {
+    return this.#runningWaits > 0 ? 0 : performance.now() - this.#lastEndedMs;
   }
+
+  /**
+   * Resolves when the time is up or the signal is aborted, with the limit that has applied. Never rejects.
+   *
+   * @param what - the application's code that the caller waits for, as a warning names it
+   * @param spentMs - the part of the timeout that has already passed
+   */
+  async elapse(what: string, spentMs: number, signal: AbortSignal): Promise<DrainLimit> {
+    const { config, logger, signal: closing } = this.#context;
+    const { ms, name } = this.longest;
+    const deadline = new Deadline(ms - spentMs, signal);
+    const isOver = (): boolean => signal.aborted || deadline.isOver;
+    let hasWarned = false;
+    this.#runningWaits += 1;
+    try {
+      await delay(Math.ceil(Math.min(ms, BESIDE_FOREIGN_MEMBERS.ms) - spentMs), signal);
+      if (ms <= BESIDE_FOREIGN_MEMBERS.ms) return this.longest;
+      while (!isOver()) {
+        if (givesWay(config) && (await this.#findsForeignMember(deadline))) return BESIDE_FOREIGN_MEMBERS;
+        if (closing.aborted && !hasWarned && !isOver()) {
+          hasWarned = true;
+          logger.warn(
+            `shutdown() is still waiting for ${what}, up to ${name}. ` +
+              'If that code awaits shutdown(), each waits for the other: call it without await',
+          );
+        }
+        await delay(Math.ceil(Math.min(CHECK_MS, deadline.leftMs)), signal);
+      }
+      return this.longest;
+    } finally {
+      this.#runningWaits -= 1;
+      this.#lastEndedMs = performance.now();
+    }
+  }
+
+  /** Returns false while ZooKeeper does not answer, because the partitions could not be released then anyway. */
+  #findsForeignMember(deadline: Deadline): Promise<boolean> {
+    return deadline.run(this.#hasForeignMembers).catch(() => false);
+  }
+}
+
+/**
+ * Logs a warning if a shutdown has waited for the servers for 2 s. `DrainTimeout` reports the waits for the
+ * application, so their time does not count.
+ *
+ * @param ended - aborted when the member has left its group
+ */
+export async function warnOfSlowServers(
+  { logger }: Context,
+  timeout: DrainTimeout,
+  ended: AbortSignal,
+): Promise<void> {
+  for (let leftMs = WARN_AFTER_MS; leftMs > 0; leftMs = WARN_AFTER_MS - timeout.idleMs) {
+    await delay(Math.ceil(leftMs), ended);
+    if (ended.aborted) return;
+  }
+  logger.warn('shutdown() is still waiting for the servers, to commit the last offsets and leave the group');
 }

@@ -63,7 +63,12 @@ export interface Driver extends Pick<
    * coordinator groups omit this method, because the coordinator itself removes members that are stuck.
    */
   findUnowned?(): Promise<TopicPartition[]>;
-  /** See `GroupMembership.hasForeignMembers`. */
+  /**
+   * Called after a failed attempt, before `pauseFor`. Returns true if a partition's owner may still be finishing its
+   * messages. Never rejects. Only ZooKeeper groups need this, because a coordinator makes the attempt itself wait.
+   */
+  isBehindDrain?(): Promise<boolean>;
+  /** See `GroupMembership.hasForeignMembers`. Only ZooKeeper groups can have such members. */
   hasForeignMembers?(): Promise<boolean>;
   topicRecreated(topic: string): void;
   /** Called when the cluster was replaced. The driver must discard everything that it knew about the old cluster. */

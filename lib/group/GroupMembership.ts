@@ -71,7 +71,10 @@ export interface GroupMembership {
   join(): Promise<void>;
   /** Returns the partitions that are assigned to other members, but that those members have not taken over. */
   findUnowned(): Promise<TopicPartition[]>;
-  /** Returns true if another member may be a Scala connector, which does not wait for a slow owner. */
+  /**
+   * Returns true if another member has not announced itself in ZooKeeper. It may be a Scala connector, which does not
+   * wait for a slow owner.
+   */
   hasForeignMembers(): Promise<boolean>;
   /** Requests a rebalance. */
   trigger(trigger: RebalanceTrigger): void;

@@ -9,6 +9,7 @@ import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
 import type { Driver, DriverParts } from './Driver';
 import type { GroupMembership, GroupMembershipOptions } from './GroupMembership';
 import { Handover } from './Handover';
+import type { RebalanceCallbacks } from './RebalanceCallbacks';
 import { RebalanceRuns } from './RebalanceRuns';
 
 export type CreateDriver = (context: Context, parts: DriverParts) => Driver;
@@ -20,7 +21,7 @@ export class Member implements GroupMembership {
   protected driver: Driver;
   readonly #consumption: Consumption;
   readonly #cluster: Cluster;
-  readonly #hasListener: boolean;
+  readonly #callbacks: RebalanceCallbacks;
   readonly #clusterListener: ClusterListener = {
     topicRecreated: (topic) => {
       this.driver.topicRecreated(topic);
@@ -39,10 +40,12 @@ export class Member implements GroupMembership {
     createHandover = (runs: RebalanceRuns): Handover => new Handover(runs, options),
   ) {
     this.#consumption = options.consumption;
-    this.#hasListener = options.callbacks.hasListener;
+    this.#callbacks = options.callbacks;
     this.runs = new RebalanceRuns(context, {
       rebalance: (trigger) => this.rebalance(trigger),
-      hasPartitions: () => this.handover.owned.length > 0,
+      // A cooperative member can get some of its partitions in an attempt that fails, and must be able to read them.
+      awaitsFirstPartitions: async () =>
+        this.handover.owned.length === 0 && (await this.driver.isBehindDrain?.()) === true,
       pauseFor: (ms) => this.driver.pauseFor?.(ms) ?? Promise.resolve(ms),
     });
     this.handover = createHandover(this.runs);
@@ -107,12 +110,11 @@ export class Member implements GroupMembership {
 
   close(): Promise<void> {
     const { config } = this.runs.context;
+    // The messages in progress and the rebalance listener each get the whole drain timeout.
+    const drainMs = config['rebalance.drain.timeout.ms'] * (this.#callbacks.hasListener ? 2 : 1);
     this.handover.beginShutdown();
     return this.runs.close(() => this.#leave(), {
-      limitMs:
-        config['rebalance.drain.timeout.ms'] * (this.#hasListener ? 2 : 1) +
-        config['offsets.channel.socket.timeout.ms'] +
-        this.driver.leaveLimitMs,
+      limitMs: drainMs + config['offsets.channel.socket.timeout.ms'] + this.driver.leaveLimitMs,
       giveUp: () => this.driver.giveUp(),
     });
   }

@@ -7,7 +7,7 @@ import { errorText, shortened } from '../common/errorText';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/signals';
-import type { DrainTimeout } from '../consumption/DrainTimeout';
+import type { DrainLimit, DrainTimeout } from '../consumption/DrainTimeout';
 import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
 
@@ -18,6 +18,10 @@ const WARN_AFTER_MS = 5_000;
 export interface UnfinishedCall {
   /** Resolves with true if the listener succeeds, and with false if it throws. The error is logged. Never rejects. */
   readonly succeeds: Promise<boolean>;
+}
+
+interface TimedOutCall extends UnfinishedCall {
+  readonly limit: DrainLimit;
 }
 
 /**
@@ -92,7 +96,7 @@ export class RebalanceCallbacks {
     const unfinished = await this.#waitFor(name, call, [signal]);
     if (unfinished === null || signal.aborted) return;
     this.#logger.warn(
-      `${name} of the rebalance listener has not finished within ${unfinished.limit}, ` +
+      `${name} of the rebalance listener has not finished within ${unfinished.limit.name}, ` +
         'so the rebalance continues without it',
     );
   }
@@ -120,7 +124,7 @@ export class RebalanceCallbacks {
       all.set(topic, new Map(owners));
     }
     const call = this.#call(() => this.#listener[name]?.(consumerId, all));
-    const warnAfterMs = Math.min(WARN_AFTER_MS, this.#timeout.ms);
+    const warnAfterMs = Math.min(WARN_AFTER_MS, this.#timeout.longest.ms);
     const text =
       `${name} of the rebalance listener has not finished after ` +
       `${warnAfterMs} ms. Its partitions deliver nothing until it finishes`;
@@ -156,12 +160,12 @@ export class RebalanceCallbacks {
     name: keyof ConsumerRebalanceListener,
     call: Promise<void>,
     signals: readonly AbortSignal[],
-  ): Promise<(UnfinishedCall & { readonly limit: string }) | null> {
+  ): Promise<TimedOutCall | null> {
     const finished = new AbortController();
-    let limit: string | null;
+    let limit: DrainLimit | null;
     try {
       const over = untilAnyAborted([finished.signal, ...signals], (signal) =>
-        this.#timeout.over(`${name} of the rebalance listener`, 0, signal),
+        this.#timeout.elapse(`${name} of the rebalance listener`, 0, signal),
       );
       limit = await Promise.race([call.then(() => null), over]);
       if (limit === null) return null;

@@ -8,14 +8,17 @@ import { LogDeduplicator } from '../common/LogDeduplicator';
 import { tracers } from '../common/tracing';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import { asRebalanceError, growingPauses, kindOfFailure, logFailure, orderlyWaitMs } from './attemptFailures';
+import { asRebalanceError, growingPauses, isOrderly, kindOfFailure, logFailure } from './attemptFailures';
 import { CallWait } from './CallWait';
 
 export interface RebalanceRunsOptions {
   /** Makes one rebalance attempt, and rejects if the attempt fails. */
   readonly rebalance: (trigger: RebalanceTrigger) => Promise<void>;
-  /** Returns true if a failed attempt has still given the member partitions, as a cooperative one can. */
-  readonly hasPartitions?: () => boolean;
+  /**
+   * Called after a failed attempt. Returns true if the member has no partitions, because their owner may still be
+   * finishing its messages. Never rejects.
+   */
+  readonly awaitsFirstPartitions: () => Promise<boolean>;
   /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   readonly pauseFor: (ms: number) => Promise<number>;
 }
@@ -86,8 +89,8 @@ export class RebalanceRuns {
    * promise rejects after that time, or if the servers refuse this member permanently.
    *
    * Then it runs the first rebalance. The promise resolves when an attempt succeeds, or when `rebalance.max.retries`
-   * attempts have failed. In the second case, the attempts continue in the background. The promise rejects if an
-   * attempt fails with a permanent error before then.
+   * attempts have failed (see `#endsJoin` for the exception). In the second case, the attempts continue in the
+   * background. The promise rejects if an attempt fails with a permanent error before then.
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
     this.#callWait = new CallWait(this.context.config);
@@ -256,14 +259,7 @@ export class RebalanceRuns {
         failingSinceMs ??= performance.now();
         const failingMs = performance.now() - failingSinceMs;
         logFailure(this.context.logger, error, failingMs, config);
-        // Another member may still be finishing its messages. Streams without partitions would only look ready.
-        const isOrderly =
-          failingMs < orderlyWaitMs(error, config) &&
-          error.code === 'REBALANCE_FAILED' &&
-          error.context.path !== undefined &&
-          !config.given.has('rebalance.max.retries') &&
-          this.#options.hasPartitions?.() !== true;
-        if (attempt >= config['rebalance.max.retries'] && !isOrderly) this.#joined();
+        if (await this.#endsJoin(attempt, error, failingMs)) this.#joined();
         for (const request of this.#served) {
           if (++request.failures >= config['rebalance.max.retries'] || request.isEnough())
             request.resolve(error);
@@ -271,6 +267,15 @@ export class RebalanceRuns {
         await this.#retryNow.wait(this.context.signal, await pauseFor(retryInMs));
       }
     }
+  }
+
+  /** Returns true if `join` should stop waiting for the first rebalance after this failed attempt. */
+  async #endsJoin(attempt: number, error: ConnectorError, failingMs: number): Promise<boolean> {
+    const { config } = this.context;
+    if (this.#joining === null || attempt < config['rebalance.max.retries']) return false;
+    if (config.given.has('rebalance.max.retries') || !isOrderly(error, failingMs, config)) return true;
+    // A drain can outlast the default number of attempts. Streams without partitions would only look ready.
+    return !(await this.#options.awaitsFirstPartitions());
   }
 
   /**

@@ -107,18 +107,22 @@ export function orderlyWaitMs(error: ConnectorError | null, config: DrainConfig)
 }
 
 /**
- * Logs a failed attempt: at level info while the failure is routine and recent, and otherwise as a warning.
+ * Returns true while a failure is routine, and recent enough for a healthy group.
  *
  * @param failingMs - how long the attempts have been failing
  */
+export function isOrderly(error: ConnectorError, failingMs: number, config: DrainConfig): boolean {
+  return isRoutine(error) && failingMs < orderlyWaitMs(error, config) + WARN_AFTER_MS;
+}
+
+/** Logs a failed attempt: at level info while `isOrderly` is true, and otherwise as a warning. */
 export function logFailure(
   logger: Logger,
   error: ConnectorError,
   failingMs: number,
   config: DrainConfig,
 ): void {
-  if (isRoutine(error) && failingMs < orderlyWaitMs(error, config) + WARN_AFTER_MS)
-    logger.info('a rebalance attempt failed; trying again', { error });
+  if (isOrderly(error, failingMs, config)) logger.info('a rebalance attempt failed; trying again', { error });
   else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });
 }
 

@@ -37,8 +37,8 @@ export class GroupPaths {
   readonly ids: string;
   /** The parent of the ephemeral znodes that record which member owns each partition. It has one child per topic. */
   readonly owners: string;
-  /** The parent of one ephemeral znode for each member that waits for a slow owner. Scala members give up after 6 s. */
-  readonly patient: string;
+  /** The parent of the ephemeral znodes with which members announce that they wait for a slow owner. */
+  readonly announcements: string;
   /** The parent of the stored offsets, with one child per topic. */
   readonly offsets: string;
   /**
@@ -55,7 +55,7 @@ export class GroupPaths {
     this.root = `${CONSUMERS_PATH}/${group}`;
     this.ids = `${this.root}/ids`;
     this.owners = `${this.root}/owners`;
-    this.patient = `${this.root}/patient`;
+    this.announcements = `${this.root}/patient`;
     this.offsets = `${this.root}/offsets`;
     this.migration = `${this.root}/migration`;
     this.migrationCluster = `${this.migration}/cluster`;
@@ -63,6 +63,10 @@ export class GroupPaths {
 
   id(consumerId: string): string {
     return `${this.ids}/${consumerId}`;
+  }
+
+  announcement(consumerId: string): string {
+    return `${this.announcements}/${consumerId}`;
   }
 
   ownersOf(topic: string): string {

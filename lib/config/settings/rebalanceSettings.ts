@@ -18,7 +18,7 @@ export const REBALANCE_SETTINGS = {
     // Coordinator groups get more attempts, because their backoff is shorter, and a new coordinator takes seconds to
     // start.
     inCoordinatorGroups: { default: 50 },
-    doc: "`createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a backoff that doubles up to 30 s.",
+    doc: "`createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a backoff that doubles up to 30 s. Unless you set this, a member of a ZooKeeper group that has no partitions yet waits longer while their owner may still be finishing its messages, if that owner runs version 2.0 or later of this package.",
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -123,9 +123,11 @@ export const REBALANCE_SETTINGS = {
     doc: [
       'How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. Set it above the time of your slowest call, as docs/guide/production.md explains.',
       '',
-      'If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances fail. Read docs/reference/jvm-groups.md before you raise it.',
+      'While a ZooKeeper group has a member that runs the old Scala consumer or version 1.x of this package, the default is 2000, because Scala consumers give up after 6 s. A value that you set always applies, so read docs/reference/jvm-groups.md before you set one in such a group.',
       '',
-      "In Kubernetes, the pod's grace period (30 s by default) must cover the whole shutdown: this timeout, the final commit, and leaving the group.",
+      'With `group.membership=migrating`, the default is otherwise that of a coordinator group.',
+      '',
+      "In Kubernetes, the pod's grace period (30 s by default) must cover the whole shutdown: this timeout, the final commit, the rebalance listener, and leaving the group.",
     ].join('\n'),
     source: 'this package',
   },

@@ -6,6 +6,7 @@ import type { GroupPaths } from '../../zookeeper/paths';
 import type { Creation } from '../../zookeeper/sessionTypes';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import type { Registration, Subscription } from '../subscription';
+import { Announcements } from './Announcements';
 import { decodeRegistration, encodeRegistration } from './registration';
 
 /** How often to retry the registration while its znode still belongs to an earlier session. */
@@ -31,6 +32,7 @@ export interface RegisteredMember extends Registration, Creation {
 
 /** Reads and writes the registrations of the group's members, below `/consumers/[group]/ids`. */
 export class ConsumerRegistry {
+  readonly announcements: Announcements;
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
   readonly #consumerId: string;
@@ -39,6 +41,7 @@ export class ConsumerRegistry {
   #registered: Subscription | null = null;
 
   constructor(session: ZookeeperSession, paths: GroupPaths, consumerId: string, logger: Logger) {
+    this.announcements = new Announcements(session, paths, consumerId, logger);
     this.#session = session;
     this.#paths = paths;
     this.#consumerId = consumerId;
@@ -46,9 +49,9 @@ export class ConsumerRegistry {
   }
 
   /**
-   * Registers this member. If a crashed process has left a registration with the same id, this method first waits until
-   * ZooKeeper has expired that process's session. The znode is created with its data in one request, because an empty
-   * registration would fail every member's rebalance.
+   * Announces and registers this member. If a crashed process has left a registration with the same id, this method
+   * first waits until ZooKeeper has expired that process's session. The registration is created with its data in one
+   * request, because an empty one would fail every member's rebalance.
    */
   async register(subscription: Subscription, signal: AbortSignal): Promise<void> {
     const path = this.#paths.id(this.#consumerId);
@@ -87,27 +90,14 @@ export class ConsumerRegistry {
   /** Tries to create the registration. Returns the id of the session that owns the znode afterwards, if it exists. */
   async #create(path: string, subscription: Subscription): Promise<string | undefined> {
     const data = encodeRegistration({ ...subscription, timestampMs: Date.now() });
-    // This comes first, so that the member never looks foreign. If it is refused, the others only wait less long.
-    const promiseToWait = (): Promise<string | undefined> =>
-      this.#session
-        .createWithParents(`${this.#paths.patient}/${this.#consumerId}`, null, 'ephemeral')
-        .catch(() => undefined);
-    const promised = await promiseToWait();
+    // The announcement comes first, so that the other members never take this one for a foreign member.
+    const announcement = await this.announcements.announce();
     if ((await this.#session.createWithParents(path, data, 'ephemeral')) !== 'created')
       return (await this.#session.exists(path))?.ephemeralOwner;
-    // The znode may have been that of a crashed predecessor, whose session has expired between the two requests.
-    if (promised === 'exists') await promiseToWait();
+    // An existing announcement may have been that of a crashed predecessor, whose session has expired since.
+    if (announcement === 'exists') await this.announcements.announce();
     this.#registered = subscription;
     return this.#session.id;
-  }
-
-  /** Returns true if another member may be a Scala connector. Those look the same as our releases before 2.0. */
-  async hasForeignMembers(): Promise<boolean> {
-    // Read before and after, or a member that joins or leaves between two requests would look foreign.
-    const before = (await this.#session.children(this.#paths.patient)) ?? [];
-    const ids = (await this.#session.children(this.#paths.ids)) ?? [];
-    const patient = new Set([...before, ...((await this.#session.children(this.#paths.patient)) ?? [])]);
-    return ids.some((id) => id !== this.#consumerId && !patient.has(id));
   }
 
   /**

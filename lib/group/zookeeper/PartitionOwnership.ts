@@ -114,6 +114,11 @@ export class PartitionOwnership {
     this.#createdCounts = createdCounts;
   }
 
+  /** The owner znodes of other members that have blocked the latest claim. `watchConflicts` clears them. */
+  get conflicts(): readonly OwnershipConflict[] {
+    return this.#conflicts;
+  }
+
   /**
    * Claims all the partitions or none. Each gets a separate request, so that every conflict is found. If there is a
    * conflict, the claimed partitions are released again so that they block no other member, and this rejects.

@@ -121,6 +121,15 @@ export class ZKRebalanceListener implements Driver {
     return (await this.#sessions.current?.hasForeignMembers()) ?? false;
   }
 
+  async isBehindDrain(): Promise<boolean> {
+    try {
+      return (await this.#sessions.current?.isBehindDrain()) ?? false;
+    } catch (error) {
+      this.#context.logger.debug('the announcements of the owners could not be read', { error });
+      return false;
+    }
+  }
+
   async findUnowned(): Promise<TopicPartition[]> {
     return (await this.#sessions.current?.unowned()) ?? [];
   }

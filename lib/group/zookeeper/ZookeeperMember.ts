@@ -213,7 +213,18 @@ export class ZookeeperMember {
   }
 
   hasForeignMembers(): Promise<boolean> {
-    return this.#registry.hasForeignMembers();
+    return this.#registry.announcements.hasForeignMembers();
+  }
+
+  /** Returns true if the latest claim was blocked by an owner that has announced itself, and so may be draining. */
+  async isBehindDrain(): Promise<boolean> {
+    const { conflicts } = this.ownership;
+    if (conflicts.length === 0) return false;
+    const announced = await this.#registry.announcements.ids();
+    if (conflicts.some(({ owner }) => owner !== null && announced.has(consumerOfThread(owner)))) return true;
+    // An owner that has finished its shutdown since the claim has taken its announcement with it.
+    const nodes = await inParallel(conflicts, ({ path }) => this.session.exists(path));
+    return nodes.includes(null);
   }
 
   /** Returns true if every partition of this member's topics has an owner znode, no matter whose. */

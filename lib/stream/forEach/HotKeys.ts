@@ -1,6 +1,6 @@
 import type { Task } from './Task';
 
-/** How much work may wait for one key. A rebalance must finish that work within its drain timeout, 2 s by default. */
+/** How much work may wait for one key. A rebalance must finish that work within its drain timeout, which may be 2 s. */
 const MAX_QUEUE_MS = 1_000;
 /** With fewer entries per key, ordinary collisions of keys would leave slots idle. */
 const MIN_ENTRIES = 4;

@@ -106,6 +106,7 @@ it('the listener can store positions before the release, and change them before 
   const [stream] = streams.get(topic) ?? [];
   const loop = stream?.messages();
   expect((await loop?.next())?.value).toMatchObject({ offset: 4 });
+  expect((await loop?.next())?.value).toMatchObject({ offset: 5 });
   await zookeeper.create('/consumers/positions/ids/positions_b', registrationOf({ [topic]: 1 }), {
     ephemeral: true,
   });

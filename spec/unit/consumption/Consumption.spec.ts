@@ -258,7 +258,7 @@ describe('Consumption, stopping', () => {
     expect(performance.now() - startedMs).toBeGreaterThanOrEqual(95);
     expect(member.warnings).toEqual([
       expect.stringMatching(
-        /processing orders\/0 at offset 2 takes longer than rebalance\.drain\.timeout\.ms \(100\).*order of a key.*25000.*Scala/,
+        /processing orders\/0 at offset 2 takes longer than rebalance\.drain\.timeout\.ms \(100\).*order of a key.*Scala/,
       ),
     ]);
     expect(member.store.stored.get('orders/0')).toBe(2);
@@ -283,10 +283,10 @@ describe('Consumption, stopping', () => {
 
   it.each([
     { drainMs: 2000, ending: /Scala members, .* must together take less than 6000 ms$/ },
-    { drainMs: 7500, ending: /Scala members, .* must together take less than 6000 ms$/ },
+    { drainMs: 5000, ending: /Scala members, .* must together take less than 6000 ms$/ },
     { drainMs: 25_000, ending: /raise rebalance\.drain\.timeout\.ms$/ },
   ])(
-    'names the limit for Scala members unless the drain timeout is 25 s or more: $drainMs',
+    'names the limit for Scala members unless the drain timeout is beyond it already: $drainMs',
     async ({ drainMs, ending }) => {
       await using broker = await brokerWith(1);
       await using member = new MemberUnderTest(clusterOf([broker]), {

@@ -20,6 +20,7 @@ it('rebalance attempts during an outage do not increase the backoff after later 
       const error = errors.shift();
       return error === undefined ? Promise.resolve() : Promise.reject(error);
     },
+    awaitsFirstPartitions: () => Promise.resolve(false),
     pauseFor: (ms) => {
       pauses.push(ms);
       return Promise.resolve(1);

@@ -80,6 +80,7 @@ export class MemberUnderTest implements AsyncDisposable {
     });
     this.runs = new RebalanceRuns(context, {
       rebalance: () => Promise.resolve(),
+      awaitsFirstPartitions: () => Promise.resolve(false),
       pauseFor: (ms) => Promise.resolve(ms),
     });
     this.oldPartitions = new OldPartitions(config, cluster);

@@ -57,10 +57,10 @@ describe('the members', () => {
 });
 
 describe('the registration', () => {
-  it('is created by one request with all its data, and is checked by the heartbeats', async () => {
+  it('is created after the announcement, by one request with all its data, and is checked by the heartbeats', async () => {
     const { fake, registry } = make();
     await registry.register(subscription, running);
-    expect(fake.asked).toEqual([`create ${paths.id('g_a')}`]);
+    expect(fake.asked).toEqual([`create ${paths.announcement('g_a')}`, `create ${paths.id('g_a')}`]);
     expect(fake.nodes.get(paths.id('g_a'))?.owner).toBe(OWN_ID);
     expect(fake.heartbeatPath).toBe(paths.id('g_a'));
   });

@@ -1,0 +1,63 @@
+import { ConnectorError } from '../../common/errors';
+import type { Logger } from '../../common/logger';
+import type { GroupPaths } from '../../zookeeper/paths';
+import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+
+/**
+ * Reads and writes the ephemeral znodes below `/consumers/[group]/patient`. With such a znode, a member announces that
+ * it waits for an owner that drains slowly, and that it may drain slowly itself. Scala connectors and our releases
+ * before 2.0 have none, and are called foreign members. Their registrations cannot be told from ours.
+ */
+export class Announcements {
+  readonly #session: ZookeeperSession;
+  readonly #paths: GroupPaths;
+  readonly #consumerId: string;
+  readonly #logger: Logger;
+
+  constructor(session: ZookeeperSession, paths: GroupPaths, consumerId: string, logger: Logger) {
+    this.#session = session;
+    this.#paths = paths;
+    this.#consumerId = consumerId;
+    this.#logger = logger;
+  }
+
+  /** Announces this member. If an ACL forbids that, the member can still consume, but counts as a foreign one. */
+  async announce(): Promise<'created' | 'exists' | 'refused'> {
+    const path = this.#paths.announcement(this.#consumerId);
+    try {
+      return await this.#session.createWithParents(path, null, 'ephemeral');
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      this.#logger.warn(
+        `an ACL forbids creating ${path}, so the other members take this one for a Scala connector, and their ` +
+          'rebalance.drain.timeout.ms defaults to 2000. Allow the members to create that node',
+        { error },
+      );
+      return 'refused';
+    }
+  }
+
+  /** Returns the ids of the members that have announced themselves. If an ACL hides them, none counts as announced. */
+  async ids(): Promise<ReadonlySet<string>> {
+    try {
+      return new Set(await this.#session.children(this.#paths.announcements));
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return new Set();
+    }
+  }
+
+  /** Returns true if another member is registered, but has not announced itself. */
+  async hasForeignMembers(): Promise<boolean> {
+    // Read the announcements before and after the registrations. Otherwise, a member that joins or leaves between two
+    // requests would look foreign.
+    const before = await this.ids();
+    const registered = (await this.#session.children(this.#paths.ids)) ?? [];
+    const after = await this.ids();
+    return registered.some((id) => id !== this.#consumerId && !before.has(id) && !after.has(id));
+  }
+}
+
+function isRefusal(error: unknown): boolean {
+  return ConnectorError.is(error) && error.code === 'NO_AUTH';
+}
