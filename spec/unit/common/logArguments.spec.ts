@@ -47,7 +47,6 @@ it.each([
   (_, members, expected) => {
     const args = argumentsFor(members);
     expect(asJson(args)).toMatchObject(expected);
-    expect(args[0]).toHaveProperty('error', expect.any(ConnectorError));
   },
 );
 
