@@ -60,13 +60,13 @@ export interface ConnectorConfig {
 
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
-   * least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s.
+   * least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s, so that is the default with them.
    *
    * With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms`
    * does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner
    * when its heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
-   * - Default: 10000
+   * - Default: 45000
    * - Only for coordinator groups
    */
   readonly 'session.timeout.ms'?: number | string | undefined;
@@ -83,7 +83,7 @@ export interface ConnectorConfig {
   /**
    * The longest time that your code may take before it asks a stream for the next message. If it takes
    * longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member
-   * to rejoin (at least 1 s).
+   * to rejoin (at least 1 s, and with the classic protocol at least the session timeout).
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -396,7 +396,7 @@ export interface ConnectorConfig {
    * waits at the first open transaction until it ends. `auto.offset.reset=largest` also starts at that
    * transaction, not at the end of the log.
    * - Allowed: "read_uncommitted" or "read_committed"
-   * - Default: read_uncommitted
+   * - Default: read_committed
    */
   readonly 'isolation.level'?: 'read_uncommitted' | 'read_committed' | undefined;
 
@@ -493,7 +493,8 @@ export interface ConnectorConfig {
    * Where to start reading a partition whose committed offset is missing or out of range:
    *
    * - `smallest` starts at the oldest message.
-   * - `largest` starts at the end of the log.
+   * - `largest` starts at the end of the log. It is the default without a `group.id`. After retention has
+   *   deleted the next message, it continues at the oldest one.
    * - `by_duration:` goes back in time. For example, `by_duration:PT1H` starts at the messages from one hour
    *   ago.
    * - `none` does not start. The partition stops with an error until you call `seek`.
@@ -502,7 +503,7 @@ export interface ConnectorConfig {
    * `largest` or `by_duration`. With `none`, it stops with an error. See docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
-   * - Default: largest
+   * - Default: smallest
    */
   readonly 'auto.offset.reset'?: 'smallest' | 'largest' | 'none' | `by_duration:${string}` | undefined;
 
@@ -645,7 +646,7 @@ export interface ConnectorConfig {
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`
-   * - Default: 2000
+   * - Default: 25000
    * - Default in coordinator groups: 1/3 of the value of `max.poll.interval.ms`, but at most 25000
    */
   readonly 'rebalance.drain.timeout.ms'?: number | string | undefined;
@@ -863,6 +864,21 @@ export interface ConnectorConfig {
    * - Default: none
    */
   readonly 'sasl.oauthbearer.extensions'?: string | undefined;
+
+  /**
+   * A PEM file with the CAs to trust for the OAuth server, as in librdkafka. It cannot be a directory. With
+   * `probe`, Node's default CAs apply. A trust store in the JAAS entry overrides it.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'https.ca.location'?: string | undefined;
+
+  /**
+   * The CAs to trust for the OAuth server as PEM text, as an alternative to `https.ca.location`.
+   * - Allowed: any text
+   * - Default: none
+   */
+  readonly 'https.ca.pem'?: string | undefined;
 
   /**
    * The OAuth scope to request. It overrides the option `scope` in `sasl.jaas.config`.

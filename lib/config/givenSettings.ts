@@ -23,6 +23,8 @@ export interface GivenSettings {
    * consumer's name, and a connector without ZooKeeper uses the Java consumer's name.
    */
   readonly nameOf: (name: string) => string;
+  /** The settings that have a value, but belong to a feature that is turned off. They are not in `given`. */
+  readonly switchedOff: ReadonlySet<string>;
   readonly warnings: readonly string[];
 }
 
@@ -61,8 +63,10 @@ export function givenSettings(properties: ReadonlyMap<string, unknown>): GivenSe
       given.delete(name);
     }
   }
+  const filled = [...given.keys()].filter((name) => !isBlank(given.get(name)));
   warnings.push(...dropSwitchedOff(given));
-  return { kind, settings, given, ignored, nameOf: (name) => names.get(name) ?? name, warnings };
+  const switchedOff = new Set(filled.filter((name) => !given.has(name)));
+  return { kind, settings, given, ignored, switchedOff, nameOf: (name) => names.get(name) ?? name, warnings };
 }
 
 function kindIn(properties: ReadonlyMap<string, unknown>): MemberKind | undefined {

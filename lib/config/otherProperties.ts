@@ -57,13 +57,6 @@ export const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
     'client.dns.lookup',
     "the client always works as with use_all_dns_ips, and TLS and Kerberos check the names as they are written, so list the brokers' own names in bootstrap.servers instead of an alias",
   ],
-  ...['https.ca.location', 'https.ca.pem'].map(
-    (name) =>
-      [
-        name,
-        'the OAuth server\'s certificate is checked against Node\'s certificate authorities. To use your own, add the options ssl.truststore.type="PEM" and ssl.truststore.location to the login module in sasl.jaas.config',
-      ] as const,
-  ),
   ['interceptor.classes', 'messages are delivered as they are stored'],
   [
     'internal.leave.group.on.close',

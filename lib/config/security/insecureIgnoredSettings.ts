@@ -163,6 +163,8 @@ const OWN: readonly (readonly [name: ConfigKey, about: Situation, harmless?: Reg
   ['ssl.cipher.suites', 'brokers with TLS'],
   ['sasl.mechanism', 'brokers with SASL'],
   ['sasl.jaas.config', 'brokers with SASL'],
+  ['https.ca.location', 'brokers with SASL'],
+  ['https.ca.pem', 'brokers with SASL'],
   ['java.security.auth.login.config', 'brokers with SASL'],
   ['java.security.auth.login.config', 'zookeeper without SASL'],
   ['zookeeper.sasl.clientconfig', 'zookeeper without SASL'],

@@ -9,6 +9,8 @@ export const LIBRDKAFKA = {
   clientId: 'sasl.oauthbearer.client.id',
   clientSecret: 'sasl.oauthbearer.client.secret',
   extensions: 'sasl.oauthbearer.extensions',
+  caLocation: 'https.ca.location',
+  caText: 'https.ca.pem',
 } as const;
 
 /** Warns that these settings have no effect, if they are set. */

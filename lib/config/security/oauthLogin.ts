@@ -1,20 +1,16 @@
 import { readFile, stat } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
-import type { DescribedLogin, TlsSettings } from '../../security/connectionSecurity';
+import type { DescribedLogin } from '../../security/connectionSecurity';
 import { oauthBearer } from '../../security/sasl/oauthBearer';
 import { areExtensions } from '../../security/sasl/OAuthToken';
 import type { SaslLogin } from '../../security/sasl/SaslExchange';
 import { tokenEndpointLogin } from '../../security/sasl/tokenEndpoint';
-import type { ConfigKey, ResolvedConfig } from '../configTable';
-import { TLS_SETTINGS } from '../settings/tlsSettings';
-import type { Setting } from '../settingTypes';
-import { readSettingValue, type ConfigValue } from '../settingValue';
 import { brokerEntry, type BrokerEntry } from './jaasConfig';
 import { JAAS_FILE } from './jaasFile';
 import { ignoreLibrdkafka, LIBRDKAFKA, librdkafkaExtensions } from './librdkafkaOauth';
 import { addProblem, isRefused, type SecurityInput } from './securityInput';
-import { tlsSettings } from './tlsContext';
+import { tokenEndpointTls } from './tokenEndpointTls';
 
 const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
 const EXTENSION = 'extension_';
@@ -148,7 +144,9 @@ function clientExtensions(input: SecurityInput, entry: Entry): Record<string, st
 function clientLogin(input: SecurityInput, entry: Entry, url: URL): SaslLogin | undefined {
   const extensions = clientExtensions(input, entry);
   const [clientId, clientSecret] = REQUIRED.map((option) => requiredCredential(input, entry, option));
-  const tls = url.protocol === 'https:' ? endpointTls(input, entry) : undefined;
+  const tls = url.protocol === 'https:' ? tokenEndpointTls(input, entry) : undefined;
+  if (url.protocol === 'http:')
+    ignoreLibrdkafka(input, `${ENDPOINT} does not use https`, [LIBRDKAFKA.caLocation, LIBRDKAFKA.caText]);
   if (url.protocol === 'http:' && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname)) {
     input.warnings.push(`${ENDPOINT} does not use https, so the client secret is sent unencrypted.`);
   }
@@ -156,38 +154,4 @@ function clientLogin(input: SecurityInput, entry: Entry, url: URL): SaslLogin | 
   const encodesCredentials = input.valueOf('sasl.oauthbearer.header.urlencode') === true;
   const scope = javaCredential(input, entry, 'scope');
   return tokenEndpointLogin({ url, tls, clientId, clientSecret, scope, encodesCredentials, extensions });
-}
-
-/**
- * Builds the TLS settings for the token endpoint. As in Java, the `ssl.*` values come from the options of the login
- * module, not from the connector's settings.
- */
-function endpointTls(input: SecurityInput, { setting, options }: Entry): TlsSettings | undefined {
-  const values = new Map<string, ConfigValue>([
-    ['ssl.enabled.protocols', TLS_SETTINGS['ssl.enabled.protocols'].default.text],
-    ['ssl.endpoint.identification.algorithm', TLS_SETTINGS['ssl.endpoint.identification.algorithm'].default],
-  ]);
-  const given = new Set<string>();
-  const fresh = (): SecurityInput => ({
-    ...input,
-    isGiven: (name) => given.has(name),
-    valueOf: <K extends ConfigKey>(name: K) => values.get(name) as ResolvedConfig[K] | undefined,
-    hintFor: () => '',
-    again: fresh,
-    problems: [],
-    warnings: [],
-  });
-  const own = fresh();
-  for (const [name, rules] of Object.entries<Setting>(TLS_SETTINGS)) {
-    const text = options.get(name);
-    if (text === undefined || (rules.emptyIsUnset && text.trim() === '')) continue;
-    given.add(name);
-    const read = readSettingValue(rules, text, () => true);
-    if ('value' in read) values.set(name, read.value);
-    else own.problems.push(`${name}: ${read.problem}`);
-  }
-  const tls = own.problems.length === 0 ? tlsSettings(own) : undefined;
-  input.problems.push(...own.problems.map((problem) => `${setting}: its option ${problem}`));
-  input.warnings.push(...own.warnings.map((warning) => `In ${setting}, ${warning}`));
-  return tls;
 }

@@ -94,6 +94,16 @@ export const SASL_SETTINGS = {
     expected: 'comma-separated pairs, such as "logicalCluster=lkc-1,identityPoolId=pool-1"',
     doc: 'The SASL extensions to send with the token, as in librdkafka. They are sent only if the login uses `sasl.oauthbearer.client.id` or `sasl.oauthbearer.client.secret`, and the JAAS entry has no options named `extension_NAME`.',
   },
+  'https.ca.location': {
+    ...LIBRDKAFKA_TEXT,
+    doc: "A PEM file with the CAs to trust for the OAuth server, as in librdkafka. It cannot be a directory. With `probe`, Node's default CAs apply. A trust store in the JAAS entry overrides it.",
+  },
+  'https.ca.pem': {
+    ...LIBRDKAFKA_TEXT,
+    // A user may put a private key here by mistake.
+    secret: true,
+    doc: 'The CAs to trust for the OAuth server as PEM text, as an alternative to `https.ca.location`.',
+  },
   'sasl.oauthbearer.scope': {
     ...OPTIONAL_TEXT,
     doc: 'The OAuth scope to request. It overrides the option `scope` in `sasl.jaas.config`.',

@@ -1,10 +1,11 @@
+import { tmpdir } from 'node:os';
 import { pathToFileURL } from 'node:url';
 
 import { oauthBearer } from '../../../../lib';
 import { resolveConfig } from '../../../../lib/config/resolveConfig';
 import { TokenServer, tokenSettings } from '../../../support/TokenServer';
 import { waitFor } from '../../../support/waitFor';
-import { CA, SERVER } from '../../kafka/support/tlsFixtures';
+import { CA, CLIENT_CA, SERVER } from '../../kafka/support/tlsFixtures';
 import { PLAIN_LOGIN, problemsOf, resolve, type GivenSettings } from '../support/securitySettings';
 import { StoreFiles } from '../support/tlsFixtures';
 
@@ -189,18 +190,52 @@ describe("librdkafka's OAuth settings", () => {
     expect(warnings.join()).not.toContain('hush');
   });
 
-  it.each([
-    ['https.ca.location', files.text(CA)],
-    ['https.ca.pem', CA],
-  ])('include %s, whose warning has a remedy that works', async (name, value) => {
-    using server = await TokenServer.start(() => GRANTED, SERVER);
-    const settings = settingsWith(server.url, { [name]: value });
-    expect(resolve(settings).warnings).toEqual([
-      expect.stringMatching(`"${name}" is not supported.*ssl.truststore.location .* sasl.jaas.config`),
-    ]);
-    const trust = jaas(`ssl.truststore.type="PEM" ssl.truststore.location=${JSON.stringify(files.text(CA))}`);
-    expect((await loginWith({ ...settings, ...trust })()).split('\x01').slice(2, -2)).toEqual(SENT);
-    expect(server.requests).toMatchObject([{ credentials: 'rd:hush-rd' }]);
+  describe.each([
+    ['https.ca.location', (pem: string) => files.text(pem)],
+    ['https.ca.pem', (pem: string) => pem],
+  ])('include %s', (name, valueOf) => {
+    it('whose CA is trusted for the token endpoint', async () => {
+      using server = await TokenServer.start(() => GRANTED, SERVER);
+      const settings = settingsWith(server.url, { [name]: valueOf(CA) });
+      expect(resolve(settings).warnings).toEqual([]);
+      await loginWith(settings)();
+      expect(server.requests).toMatchObject([{ credentials: 'rd:hush-rd' }]);
+    });
+
+    it('which keeps the secret from a server of another CA', async () => {
+      using server = await TokenServer.start(() => GRANTED, SERVER);
+      await expect(loginWith(settingsWith(server.url, { [name]: valueOf(CLIENT_CA) }))()).rejects.toThrow(
+        /certificate/,
+      );
+      expect(server.requests).toEqual([]);
+    });
+
+    it('which a trust store in the JAAS entry overrides', async () => {
+      using server = await TokenServer.start(() => GRANTED, SERVER);
+      const trust = jaas(`ssl.truststore.location=${JSON.stringify(files.text(CA))}`);
+      const settings = settingsWith(server.url, { [name]: valueOf(CLIENT_CA), ...trust });
+      expect(resolve(settings).warnings).toEqual([expect.stringContaining(`${name} has no effect`)]);
+      await loginWith(settings)();
+      expect(server.requests).toHaveLength(1);
+    });
+  });
+
+  it.each<[string, GivenSettings, RegExp]>([
+    ['a directory', { 'https.ca.location': tmpdir() }, /^https\.ca\.location: .*(directory|folder)/],
+    ['a text without certificates', { 'https.ca.pem': 'none' }, /^https\.ca\.pem: /],
+    ['an unresolved placeholder', { ...PROVIDER, 'https.ca.location': UNRESOLVED }, /^https\.ca\.location: /],
+    ['both settings', { 'https.ca.location': files.text(CA), 'https.ca.pem': CA }, /only one of them/],
+    ['a misspelt name', { 'https.ca.locaton': files.text(CA) }, /expected https\.ca\.location/],
+  ])("refuse %s as the OAuth server's CAs", (_, others, problem) => {
+    expect(problemsOf(settingsWith('https://127.0.0.1:1/token', others))).toContainEqual(
+      expect.stringMatching(problem),
+    );
+  });
+
+  it("take https.ca.location=probe for Node's own CAs", () => {
+    expect(
+      resolve(settingsWith('https://127.0.0.1:1/token', { 'https.ca.location': 'probe' })).warnings,
+    ).toEqual([]);
   });
 
   const IGNORED = `${ID}, ${SECRET}, ${EXTENSIONS} have no effect`;
