@@ -7,11 +7,14 @@ import { ArgumentProblems } from './util/ArgumentProblems';
 
 /** A message to pass to `produce`. That method also accepts a plain string as shorthand for `{ value: string }`. */
 export interface EmbeddedMessage {
-  /** The message key. It does not affect which partition the message goes to. Default null. */
+  /** The message key. Default null. */
   readonly key?: Uint8Array | string | null;
   /** The message value. A null value is a tombstone. */
   readonly value: Uint8Array | string | null;
-  /** The partition to write to. By default, the nth message of a call goes to partition n % the partition count. */
+  /**
+   * The partition to write to. By default, the key decides, as in Java's producer. Without a key, the nth message of a
+   * call goes to partition n % the partition count.
+   */
   readonly partition?: number;
   /** The message timestamp in milliseconds since 1970. Kafka 0.8 and 0.9 do not store it. Default: now. */
   readonly timestampMs?: number;

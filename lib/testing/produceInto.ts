@@ -3,6 +3,7 @@ import type { PartitionState, TopicState } from './kafka/cluster/KafkaState';
 import type { LogCodec } from './kafka/log/codecs';
 import { splitEntries } from './kafka/log/entryLayout';
 import { encodeRecords, type OutgoingMessage } from './kafka/log/writeEntries';
+import { partitionForKey } from './partitionForKey';
 import type { EmbeddedMessage } from './produceArguments';
 
 /** Partition and offset of a message that was written. */
@@ -72,7 +73,8 @@ function encodeBatches(
 ): readonly EncodedBatch[] {
   const { partitions } = topic;
   const queues = new Map<number, number[]>();
-  for (const [index, { partition = index % partitions.length }] of messages.entries()) {
+  for (const [index, message] of messages.entries()) {
+    const partition = message.partition ?? defaultPartition(message, index, partitions.length);
     const queue = queues.get(partition) ?? [];
     if (queue.length === 0) queues.set(partition, queue);
     queue.push(index);
@@ -90,6 +92,11 @@ function encodeBatches(
       records: encodeRecords([...batch.values()], { format, codec, timestampMs }),
     }));
   });
+}
+
+function defaultPartition({ key = null }: EmbeddedMessage, index: number, partitionCount: number): number {
+  const bytes = bytesOf(key);
+  return bytes === null ? index % partitionCount : partitionForKey(bytes, partitionCount);
 }
 
 /** Splits messages into batches. As a producer would, it fills each batch as far as max.message.bytes allows. */

@@ -1,3 +1,5 @@
+import { Partitioners } from 'kafkajs';
+
 import { EmbeddedCluster, type EmbeddedMessage, type ProduceOptions } from '../../../lib/testing';
 import { keywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
@@ -194,6 +196,7 @@ describe.each(['0.8', '0.10.2', '1.1', '3.9'] as const)('many messages of one ca
       await using cluster = await EmbeddedCluster.start({ kafka, topics: { t: 2 } });
       const messages = Array.from({ length: 12_000 }, (_, number) => ({
         key: String(number),
+        partition: number % 2,
         value: `${number} ${'x'.repeat(200)}`,
         headers: [{ key: 'h', value: 'v' }],
       }));
@@ -212,4 +215,42 @@ describe.each(['0.8', '0.10.2', '1.1', '3.9'] as const)('many messages of one ca
       expect(values).toEqual(new Set(messages.map(({ value }) => value)));
     },
   );
+});
+
+describe('the partition of a message', () => {
+  it("follows from its key, as with kafkajs's Java-compatible partitioner", async () => {
+    await using cluster = await EmbeddedCluster.start({ topics: { t: 7 } });
+    const keys = Array.from({ length: 200 }, (_, n) => `${'ä'.repeat(n % 5)}${n * 7919}`);
+    const partitionMetadata = Array.from({ length: 7 }, (_, partitionId) => ({
+      partitionId,
+      partitionErrorCode: 0,
+      leader: 1,
+      replicas: [1],
+      isr: [1],
+    }));
+    const reference = Partitioners.DefaultPartitioner();
+    const expected = keys.map((key) =>
+      reference({ topic: 't', partitionMetadata, message: { key, value: null } }),
+    );
+    expect(new Set(expected).size).toBe(7);
+
+    for (const keyOf of [(key: string) => key, (key: string) => new Uint8Array(Buffer.from(key))]) {
+      const places = cluster.produce(
+        't',
+        keys.map((key) => ({ key: keyOf(key), value: 'v' })),
+      );
+      expect(places.map(({ partition }) => partition)).toEqual(expected);
+    }
+  });
+
+  it('is the given one, or without a key the next in turn', async () => {
+    await using cluster = await EmbeddedCluster.start({ topics: { t: 3 } });
+    const places = cluster.produce('t', [
+      { key: 'k', value: 'a', partition: 0 },
+      { key: 'k', value: 'b', partition: 1 },
+      'c',
+      { key: null, value: 'd' },
+    ]);
+    expect(places.map(({ partition }) => partition)).toEqual([0, 1, 2, 0]);
+  });
 });
