@@ -7,7 +7,7 @@ import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
 import type { ClusterAccess } from './cluster/ClusterAccess';
-import { logBounds, offsetsAtTime, unknownTopic } from './cluster/logOffsets';
+import { leaderOf, logBounds, offsetsAtTime, unknownTopic } from './cluster/logOffsets';
 import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/positions';
 import { assertExists, type GroupRecord } from './groups/readGroups';
 import type { ResetOptions, ResetTarget } from './types';
@@ -60,6 +60,12 @@ export async function logRanges(
   access: ClusterAccess,
   partitions: readonly TopicPartition[],
 ): Promise<LogRange[]> {
+  // Stop at the first partition that does not exist. Errors for a million of them would exhaust the heap.
+  const metadata = orThrow(access.metadata);
+  for (const at of partitions) {
+    const leader = leaderOf(metadata, at);
+    if (ConnectorError.is(leader) && !leader.retriable) throw leader;
+  }
   const { starts, ends } = await logBounds(access, partitions);
   return Array.from(new Map(partitions.map((at) => [keyOf(at), at])), ([key, { topic, partition }]) => {
     const [start, end] = [orThrow(starts.get(key)), orThrow(ends.get(key))];

@@ -1,4 +1,5 @@
 import { ConnectorError } from '../common/errors';
+import { excerpt } from '../common/excerpt';
 import type { TopicPartition } from '../common/types';
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -106,7 +107,7 @@ export function coordinatorFailure(
   const what = partition === undefined ? '' : `${partition.topic}/${partition.partition} of `;
   return new ConnectorError(
     final === undefined ? 'BROKER_UNREACHABLE' : 'BROKER_ERROR',
-    `broker ${broker} responded with ${errorName(code)} to ${request} for ${what}group "${group}"` +
+    `broker ${broker} responded with ${errorName(code)} to ${request} for ${what}group ${excerpt(group)}` +
       (advice === undefined ? '' : `: ${advice}`),
     {
       broker,
@@ -133,6 +134,6 @@ export function memberFailure(error: ConnectorError, group: string): ConnectorEr
   const { broker, brokerCode } = error.context;
   const why = OF_MEMBER.get(brokerCode);
   if (brokerCode === undefined || why === undefined) return error;
-  const text = `broker ${broker ?? ''} responded with ${errorName(brokerCode)} to OffsetCommit for group "${group}": ${why}`;
+  const text = `broker ${broker ?? ''} responded with ${errorName(brokerCode)} to OffsetCommit for group ${excerpt(group)}: ${why}`;
   return new ConnectorError('BROKER_ERROR', text, error.context);
 }

@@ -1,4 +1,5 @@
 import { ConnectorError } from '../common/errors';
+import { printable } from '../common/printable';
 import type { SessionLease } from '../common/SessionLease';
 import type { ServerFailures } from './ServerFailures';
 import { failureCode, type SessionOptions } from './sessionTypes';
@@ -6,21 +7,23 @@ import { failureCode, type SessionOptions } from './sessionTypes';
 /** Creates the ConnectorError for a request that has failed while its session is still alive. */
 export function requestError(failure: unknown, path: string): ConnectorError {
   const context = { path, cause: failure };
+  // The path contains the group's name, in which a line break would forge a line of the message.
+  const shown = printable(path);
   switch (failureCode(failure)) {
     case 'NO_AUTH':
-      return new ConnectorError('NO_AUTH', noAuth(path), context);
+      return new ConnectorError('NO_AUTH', noAuth(shown), context);
     case 'INVALID_ACL':
-      return new ConnectorError('NO_AUTH', noIdentity(path), context);
+      return new ConnectorError('NO_AUTH', noIdentity(shown), context);
     case 'REFUSED':
-      return new ConnectorError('CONFIG_INVALID', `${path} is not a valid ZooKeeper path.`, context);
+      return new ConnectorError('CONFIG_INVALID', `${shown} is not a valid ZooKeeper path.`, context);
     case 'DEADLINE':
       return new ConnectorError(
         'ZOOKEEPER_UNREACHABLE',
-        `ZooKeeper did not respond to a request for ${path} in time.`,
+        `ZooKeeper did not respond to a request for ${shown} in time.`,
         context,
       );
     default:
-      return new ConnectorError('ZOOKEEPER_UNREACHABLE', `A ZooKeeper request for ${path} failed.`, context);
+      return new ConnectorError('ZOOKEEPER_UNREACHABLE', `A ZooKeeper request for ${shown} failed.`, context);
   }
 }
 
@@ -54,7 +57,7 @@ export function refusal({ reasons }: ServerFailures): ConnectorError {
 }
 
 export function noConnection(path: string, { reasons }: ServerFailures): ConnectorError {
-  const message = `No connection to ZooKeeper, needed for ${path}${reasons}.`;
+  const message = `No connection to ZooKeeper, needed for ${printable(path)}${reasons}.`;
   return new ConnectorError('ZOOKEEPER_UNREACHABLE', message, { path });
 }
 
