@@ -28,8 +28,7 @@ type Release = () => Promise<void>;
 
 export interface RevokeOptions {
   /**
-   * Why the partitions are revoked. A shutdown does not call the rebalance listener, emits no `rebalance:step` events,
-   * and continues after a step fails.
+   * Why the partitions are revoked. A shutdown emits no `rebalance:step` events, and continues after a step fails.
    */
   readonly reason: 'rebalance' | 'shutdown';
   readonly release?: Release;
@@ -84,6 +83,11 @@ export class Handover {
   readonly #consumerId: string;
   readonly #oldPartitions: OldPartitions;
   #hasOwnedPartitions = false;
+  /**
+   * The partitions of the last call of `beforeReleasingPartitions`, until the next assignment. If a shutdown interrupts
+   * that rebalance, it must not report them again, least of all while that call is still running.
+   */
+  #reported: readonly TopicPartition[] = [];
 
   constructor(
     runs: RebalanceRuns,
@@ -180,8 +184,7 @@ export class Handover {
 
   /**
    * Stops fetching the partitions, waits for their messages in progress, and commits if `auto.commit.enable` is set.
-   * Then calls the application's rebalance listener, except during a shutdown. This member still owns the partitions
-   * until `release` is called.
+   * Then calls the application's rebalance listener. This member still owns the partitions until `release` is called.
    */
   async stop(
     partitions: ReadonlySet<TopicPartition>,
@@ -207,9 +210,7 @@ export class Handover {
       this.#context.logger.info('stored offsets could not be corrected', { error });
     });
     const owned = this.#owned(partitions);
-    if (reason === 'rebalance') await this.#beforeReleasing(owned, reason);
-    else if (this.#consumption.isShuttingDown && owned.length > 0)
-      await step('release', () => this.#beforeReleasing(owned, reason));
+    await (reason === 'shutdown' ? this.#beforeLeaving(owned) : this.#beforeReleasing(owned));
     return { partitions, step };
   }
 
@@ -244,6 +245,7 @@ export class Handover {
       const evidence = await this.#evidenceFor(claim, offsets, findEvidence);
       if (signal.aborted) return false;
       this.#consumption.claim({ ...claim, offsets, evidence });
+      this.#reported = [];
       this.#oldPartitions.claimed();
       this.#hasOwnedPartitions ||= partitions.length > 0;
       isClaimed = true;
@@ -341,14 +343,32 @@ export class Handover {
     return this.#consumption.isCooperative;
   }
 
-  async #beforeReleasing(owned: readonly TopicPartition[], reason: RevokeOptions['reason']): Promise<void> {
+  async #beforeReleasing(owned: readonly TopicPartition[]): Promise<void> {
     if (this.#isCooperative && owned.length === 0) return;
-    // Wait for offset renewals (repeated commits of unchanged offsets) that are in flight. The listener may commit
-    // through another client, and a late renewal would overwrite that commit.
+    await this.#untilRenewed(owned);
+    await this.#listener().beforeReleasingPartitions(owned, this.#consumption.awaited);
+    this.#reported = owned;
+  }
+
+  /** Calls the rebalance listener in a shutdown, so that the application can flush what it has buffered. */
+  async #beforeLeaving(owned: readonly TopicPartition[]): Promise<void> {
+    const unreported = without(owned, this.#reported);
+    if (unreported.length === 0) return;
+    await this.#untilRenewed(unreported);
+    try {
+      await this.#callbacks.beforeReleasingPartitions(unreported, this.#consumption.awaited);
+    } catch (error) {
+      this.#context.logger.error('the rebalance listener has failed, and the shutdown continues', { error });
+    }
+  }
+
+  /**
+   * Waits for offset renewals (repeated commits of unchanged offsets) that are in flight. The rebalance listener may
+   * commit through another client, and a late renewal would overwrite that commit.
+   */
+  async #untilRenewed(owned: readonly TopicPartition[]): Promise<void> {
     const { automaticCommits, claimed } = this.#consumption;
     if (this.#callbacks.hasListener) await automaticCommits.renewals.untilEnded(claimed.among(owned));
-    const callbacks = reason === 'shutdown' ? this.#callbacks : this.#listener();
-    await callbacks.beforeReleasingPartitions(owned, this.#consumption.awaited);
   }
 
   async #beforeStarting(owners: Assignment, signal: AbortSignal): Promise<UnfinishedCall | null> {

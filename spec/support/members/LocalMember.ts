@@ -101,6 +101,10 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
         ...(options.properties?.['group.membership'] !== 'coordinator' && {
           'zookeeper.connect': options.zookeeperConnect,
         }),
+        // Many specs leave a message unfinished, and would wait for 25 s in each rebalance and shutdown.
+        ...(options.properties?.['group.membership'] !== 'coordinator' && {
+          'rebalance.drain.timeout.ms': 2000,
+        }),
         'group.id': options.group,
         'consumer.id': `local-${process.pid}-${++made}`,
         ...options.properties,
