@@ -9,6 +9,7 @@ export type ConnectorErrorCode =
   | 'CONSUMER_ID_IN_USE'
   | 'STREAMS_EXIST'
   | 'STREAM_BUSY'
+  | 'LOOP_LEFT_TWICE'
   | 'CONNECTOR_CLOSED'
   | 'SESSION_LOST'
   | 'REGISTRATION_INVALID'
