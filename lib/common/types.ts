@@ -179,6 +179,9 @@ export interface BatchContext extends WorkContext {
    * A signal that asks the handler to finish soon. It is aborted when a rebalance or a shutdown is waiting for the
    * handler, or when the `signal` option of `forEachBatch` is aborted. The handler can then report its progress with
    * `markProcessed`, and return without finishing a long batch.
+   *
+   * If the handler has read this property, and returns after the signal was aborted, only the messages that it has marked
+   * count as processed. Destructuring the property or spreading the context also reads it.
    */
   readonly draining: AbortSignal;
   /**
@@ -263,7 +266,8 @@ export interface ForEachBatchOptions<K = Buffer, V = Buffer>
    * as processed. If false, the batch is delivered again. Default: true.
    *
    * If the handler marks only part of a batch and returns, the rest is delivered again. The handler must then call
-   * `markProcessed` for that rest, even if this option is true.
+   * `markProcessed` for that rest, even if this option is true. The same applies to a handler that has read `draining`,
+   * and returns after that signal was aborted.
    */
   autoMark?: boolean | undefined;
 }
@@ -282,7 +286,9 @@ export interface ForEachInThreadOptions extends Omit<ForEachOptions, 'concurrenc
  * concurrently with `forEach`.
  *
  * In `for await`, a message counts as processed when the loop requests the next message. `break`, `return` or an
- * exception in the loop body leaves the current message unprocessed.
+ * exception in the loop body leaves the current message or batch unprocessed, so the next loop gets it again, unless it
+ * was committed. To end a loop after a message that is done, abort the loop's signal. If a loop is left at the same
+ * message a second time, the next loop fails with LOOP_LEFT_TWICE, and the one after that gets the message again.
  *
  * Only one loop can read a stream at a time; a second loop fails with STREAM_BUSY. After CONSUMER_TIMEOUT, or an error
  * about a single message, start a new loop to continue. All loops end when the connector is shut down.
@@ -332,10 +338,11 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
    * Returns the messages as a Node Readable in object mode.
    *
    * A message counts as processed when the reader requests the next message. In a `for await` loop, that happens after
-   * the loop body. In a pipeline, it happens when the Writable has called its callback, provided that the Writable has
-   * `highWaterMark: 1`. Buffering Writables, Transforms, and operators such as `map` request more messages while they
-   * are still working, so a message that fails in them may already count as processed. An async generator as a pipeline
-   * stage does not have this problem.
+   * the loop body. In a pipeline, it happens when the next stage has called the callback of its write, so that stage
+   * gets one message at a time. A Writable with `highWaterMark: 1` is the fastest.
+   *
+   * Some stages read ahead of the later ones: Transforms, operators such as `map`, and an async generator before a
+   * Writable whose `highWaterMark` is above 1. A message that fails in or after them may already count as processed.
    *
    * The Readable never reads ahead, regardless of the `highWaterMark` option, because fetched messages are already
    * queued.

@@ -64,7 +64,11 @@ export interface LoopSource<K, V> {
   /** Null until the stream is closed. `failure` is the error that closed it, or null after a normal shutdown. */
   readonly closed: { readonly failure: ConnectorError | null } | null;
   readonly wake: () => void;
-  /** Registers the loop as the stream's running loop. Throws STREAM_BUSY if another loop is already running. */
+  /**
+   * Registers the loop as the stream's running loop. It gets the message at which the last loop was left, if any.
+   *
+   * @throws ConnectorError STREAM_BUSY if another loop is already running, or LOOP_LEFT_TWICE (see `LeftMessages`)
+   */
   enter(loop: Loop<K, V>): void;
   leave(): void;
   /** Called when the application requests the next message. Marks the previously delivered message as processed. */
@@ -230,7 +234,7 @@ export abstract class Loop<K, V> {
    * Registers this loop with its stream.
    *
    * @param readsSeveral - true if the loop reads several partitions at the same time
-   * @throws ConnectorError STREAM_BUSY if the stream already has a running loop
+   * @throws ConnectorError STREAM_BUSY or LOOP_LEFT_TWICE (see `LoopSource.enter`)
    */
   protected begin(readsSeveral: boolean): void {
     const { source } = this;

@@ -13,8 +13,8 @@ export class MessageReadable extends Readable {
   #hasRequested = false;
   /** True if `emit` has already scheduled its extra `readable` event for the latest message. */
   #hasRepeated = false;
-  /** What is piped to in place of each destination. */
-  readonly #gates = new WeakMap<object, Writable>();
+  /** For each destination that would buffer messages, the gate that is piped to in its place. */
+  readonly #gates = new Map<NodeJS.WritableStream, Writable>();
 
   constructor(loop: AsyncIterableIterator<unknown>) {
     super({ objectMode: true, highWaterMark: 0 });
@@ -36,27 +36,20 @@ export class MessageReadable extends Readable {
     );
   }
 
-  /** Takes the next message only when the destination has written the last one, whatever its `highWaterMark`. */
+  /**
+   * Takes the next message only when the destination has written the last one. A destination with `highWaterMark: 1`
+   * sees to that itself. It gets no gate, which would cost a quarter of the speed.
+   */
   override pipe<T extends NodeJS.WritableStream>(destination: T, options?: { end?: boolean | undefined }): T {
-    if (!(destination instanceof Writable) || destination.writableHighWaterMark <= 1)
-      return super.pipe(destination, options);
-    const gate = new Writable({
-      objectMode: true,
-      highWaterMark: 1,
-      // After an error, which the destination emits itself, the gate stays shut.
-      write: (message, _, next) => void destination.write(message, (error) => error ?? next()),
-      final: (next) => {
-        destination.end();
-        next();
-      },
-    });
+    if (!buffersWrites(destination)) return super.pipe(destination, options);
+    const gate = gateTo(destination);
     this.#gates.set(destination, gate);
+    // Node ends the pipe and emits its events for the gate only, so do the same for the destination.
     const unpipe = (): void => void this.unpipe(gate);
-    destination.once('close', unpipe);
-    // The gate fails only if `destination.write` throws, for example because it does not take objects.
-    gate.on('error', (error) => destination.destroy(error));
+    destination.once('finish', unpipe).once('close', unpipe);
     gate.once('unpipe', () => {
-      destination.off('close', unpipe);
+      this.#gates.delete(destination);
+      destination.off('finish', unpipe).off('close', unpipe);
       destination.emit('unpipe', this);
     });
     destination.emit('pipe', this);
@@ -91,4 +84,29 @@ export class MessageReadable extends Readable {
     }
     return isHeard;
   }
+}
+
+/** Avoids `instanceof`, which is false for the streams of the package `readable-stream`. */
+function buffersWrites(destination: NodeJS.WritableStream): destination is Writable {
+  return ((destination as Partial<Writable>).writableHighWaterMark ?? 0) > 1;
+}
+
+/** Returns a `Writable` that passes each message on, and accepts the next when the destination has written it. */
+function gateTo(destination: Writable): Writable {
+  const gate = new Writable({
+    objectMode: true,
+    highWaterMark: 1,
+    write(message, _, next) {
+      destination.write(message, (error) => {
+        // The destination emits its error itself. The gate stays shut, so that the message does not count as processed.
+        if (!error) next();
+      });
+    },
+    final(next) {
+      destination.end();
+      next();
+    },
+  });
+  // The gate fails only if `destination.write` throws, for example because the destination does not take objects.
+  return gate.on('error', (error) => destination.destroy(error));
 }

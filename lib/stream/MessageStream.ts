@@ -30,6 +30,7 @@ import { InterruptedWork } from './forEach/InterruptedWork';
 import { markingWork } from './forEach/markingWork';
 import { batchPlan, messagePlan } from './forEach/plans';
 import type { TaskPlace } from './forEach/SlowTasks';
+import { LeftMessages } from './LeftMessages';
 import { streamBusy, type Activity, type Loop, type LoopSettings, type LoopSource } from './Loop';
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
@@ -44,7 +45,7 @@ export interface MessageStreamSettings<K, V>
   readonly topic: string | null;
   readonly isolationLevel: IsolationLevel;
   /** Commits the offsets of the messages that the application has processed in this stream's partitions. */
-  readonly commit: (stream: ConnectorStream, only?: PartitionTopicInfo) => Promise<void>;
+  readonly commit: (stream: ConnectorStream) => Promise<void>;
 }
 
 /** The part of a stream that the connector uses. It does not depend on the types of the decoded keys and values. */
@@ -78,14 +79,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
    */
   #inProgress: PartitionTopicInfo | null = null;
   #inProgressOffset = 0;
-  /**
-   * Set if the application has asked for a commit while that message was in progress. The value is the partition's
-   * `jumps` at that time, because a later seek must not be committed.
-   */
-  #dueAtJumps: number | null = null;
-  /** For each partition, the offset at which a loop was last left, and how often in a row. */
-  readonly #repeats = new WeakMap<PartitionTopicInfo, { offset: number | null; count: number }>();
-  #hasWarnedOfRepeat = false;
+  /** Called when the running loop has processed that message or batch (see `whenProcessed`). */
+  #onProcessed: (() => void) | null = null;
+  readonly #leftMessages: LeftMessages;
   /**
    * Set while a rebalance or shutdown waits for the application to finish its current messages of the selected
    * partitions.
@@ -110,6 +106,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.topic = settings.topic;
     this.queue = new BlockingQueue({ ...settings, wakeLoop: this.wake });
     this.decoder = new MessageDecoder(settings);
+    this.#leftMessages = new LeftMessages(settings);
     this.ends = new EndOffsets(settings, () => this.#isSettled && !this.#isLeftOut, this.wake);
   }
 
@@ -205,31 +202,13 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   enter(loop: Loop<K, V>): void {
     if (this.#loop !== null)
       throw streamBusy(this.threadId, 'already has a loop; end it (break, return) before starting another');
-    if (this.#inProgress?.repeatUnfinished() === true) this.#countRepeat(this.#inProgress);
+    if (this.#inProgress !== null) this.#leftMessages.repeat(this.#inProgress);
     this.#loop = loop;
   }
 
-  /**
-   * The last loop was left in the middle of a message, and an iterator cannot tell whether by `break` or by an error. A
-   * program that takes one message per loop would get the same one for ever, so it gets an error, once per message.
-   */
-  #countRepeat(left: PartitionTopicInfo): void {
-    if (!left.isOwned) return;
-    const offset = left.reader.processedOffset;
-    const last = this.#repeats.get(left);
-    const count = last?.offset === offset ? last.count + 1 : 1;
-    this.#repeats.set(left, { offset, count });
-    const commit = this.settings.groupId === '' ? '' : 'call stream.commitOffsets() before break, or ';
-    const text =
-      `at ${keyOf(left)} at offset ${offset}, and a new loop gets that message again. ` +
-      `If it is done, ${commit}abort the signal of the loop instead of leaving it`;
-    if (count === 2) throw streamBusy(this.threadId, `was left twice ${text}`);
-    if (!this.#hasWarnedOfRepeat) this.settings.logger.warn(`a loop was left ${text}`);
-    this.#hasWarnedOfRepeat = true;
-  }
-
   leave(): void {
-    this.#loop = this.#dueAtJumps = null;
+    this.#loop = null;
+    this.#onProcessed = null;
     this.#leftMs = performance.now();
     this.checkDrain();
   }
@@ -238,20 +217,12 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.#pollCount += 1;
     if (this.#inProgress === null) return;
     this.#inProgress.reader.markProcessed();
-    if (this.#dueAtJumps !== null) this.#commitLate(this.#inProgress);
     this.#inProgress = null;
+    if (this.#onProcessed !== null) {
+      this.#onProcessed();
+      this.#onProcessed = null;
+    }
     if (this.#drain !== null) this.checkDrain();
-  }
-
-  #commitLate(partition: PartitionTopicInfo): void {
-    const isDue = partition.isOwned && partition.reader.jumps === this.#dueAtJumps;
-    this.#dueAtJumps = null;
-    if (!isDue) return;
-    this.settings.commit(this, partition).catch((error: unknown) => {
-      this.settings.logger.warn(`the message that was in progress during commitOffsets() was not committed`, {
-        error,
-      });
-    });
   }
 
   delivered(partition: PartitionTopicInfo, nextOffset: number): void {
@@ -270,11 +241,6 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   }
 
   // --- called by the connector -------------------------------------------------------------------------------------
-
-  /** Commits the current message of a `for await` loop as soon as it is processed. */
-  commitWhenProcessed(): void {
-    this.#dueAtJumps = this.inProgress?.partition.reader.jumps ?? null;
-  }
 
   /** A description of the stream for log and error messages. */
   get name(): string {
@@ -327,6 +293,14 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   get inProgress(): { readonly partition: PartitionTopicInfo; readonly offset: number } | null {
     const partition = this.#loop === null ? null : this.#inProgress;
     return partition && { partition, offset: this.#inProgressOffset };
+  }
+
+  /**
+   * Calls back when the message that is `inProgress` has been processed, before a waiting rebalance continues. The
+   * callback replaces any earlier one, and is dropped if the application leaves the loop.
+   */
+  whenProcessed(callback: () => void): void {
+    this.#onProcessed = callback;
   }
 
   /** The oldest unfinished `forEach` callback or asynchronous decoder call of each partition. */

@@ -83,6 +83,7 @@ export class Task {
    */
   #gone: AbortController | null = null;
   #draining: AbortController | null = null;
+  /** True once the callback has taken its `draining` signal. */
   #watchesDraining = false;
   /** The offset after the last message that is processed. */
   #markedOffset = -1;
@@ -150,7 +151,8 @@ export class Task {
     this.messages = messages;
     this.index = index;
     this.lastError = undefined;
-    this.needsMarks = this.#watchesDraining = false;
+    this.needsMarks = false;
+    this.#watchesDraining = false;
     this.#gone = this.#draining = null;
   }
 

@@ -1,5 +1,6 @@
 import { backoff } from '../../common/backoff';
 import type { Logger } from '../../common/logger';
+import { keyOf } from '../../common/partitionNames';
 import type {
   AttemptContext,
   ForEachBatchOptions,
@@ -149,11 +150,7 @@ export function batchPlan<K, V>(
     afterReturn: (task, count) => {
       const usesMarks = task.markedCount > 0 || task.needsMarks || !autoMark;
       if (!usesMarks && !task.mayHaveStopped) return count;
-      if (!usesMarks)
-        settings.logger.warn(
-          'a batch will be repeated, because its function has read `draining` (as `{ ...context }` does), and has ' +
-            'returned after that signal without marking a message. If the batch was done, call markProcessed for its last message',
-        );
+      if (!usesMarks && !task.isVoid) warnOfUnmarkedBatch(task, settings.logger);
       if (task.markedCount < count) task.leaveUnmarked();
       return task.markedCount;
     },
@@ -193,6 +190,15 @@ export function threadPlan(
     restOf: (messages, from) => messages.filter(({ offset }) => offset >= from),
     rawOf: firstOf,
   };
+}
+
+/** A function that has finished its batch may not know that it took `draining`, for example by spreading its context. */
+function warnOfUnmarkedBatch({ messages, offset }: Task, logger: Logger): void {
+  logger.warn(
+    `the batch at offset ${offset} of ${keyOf(firstOf(messages))} will be delivered again, because its function took ` +
+      '`draining` (as `{ ...context }` does), and returned after that signal was aborted without marking a message. ' +
+      'If the function finishes its batches, call markProcessed for the last message of each',
+  );
 }
 
 function withDefaults<Item, Raw>(

@@ -1,0 +1,51 @@
+import { ConnectorError } from '../common/errors';
+import { keyOf } from '../common/partitionNames';
+import type { LoopSettings } from './Loop';
+import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
+
+type Settings = Pick<LoopSettings, 'threadId' | 'logger'>;
+
+/**
+ * Gives a new loop the message or batch at which the last `for await` loop was left. An iterator cannot tell `break`
+ * from an error in the loop body, so that message may have failed.
+ *
+ * A program that takes one message per loop would then get the same one for ever, so the second repeat is an error.
+ * Later ones are not, because a program that retries a failing message must be able to go on.
+ */
+export class LeftMessages {
+  readonly #settings: Settings;
+  /** For each partition, the offset at which a loop was last left, and how many times in a row. */
+  readonly #left = new WeakMap<PartitionTopicInfo, { readonly offset: number; readonly count: number }>();
+  #hasWarned = false;
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+  }
+
+  /**
+   * Called before a new loop starts, with the partition of the message at which the last one was left.
+   *
+   * @throws ConnectorError LOOP_LEFT_TWICE
+   */
+  repeat(partition: PartitionTopicInfo): void {
+    const offset = partition.repeatUnfinished();
+    if (offset === null || !partition.isOwned) return;
+    const last = this.#left.get(partition);
+    const count = last?.offset === offset ? last.count + 1 : 1;
+    this.#left.set(partition, { offset, count });
+    if (count === 2) {
+      const context = { topic: partition.topic, partition: partition.partition, offset };
+      throw new ConnectorError('LOOP_LEFT_TWICE', this.#describe('left twice', partition, offset), context);
+    }
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#settings.logger.warn(this.#describe('left', partition, offset));
+  }
+
+  #describe(how: 'left' | 'left twice', partition: PartitionTopicInfo, offset: number): string {
+    return (
+      `a loop over the stream of ${this.#settings.threadId} was ${how} at offset ${offset} of ${keyOf(partition)}, so the next loop ` +
+      `gets that message again. If the message is done, end the loop by aborting its signal instead of with break`
+    );
+  }
+}
