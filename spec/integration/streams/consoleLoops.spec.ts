@@ -65,7 +65,7 @@ it('a loop that stops after a number of messages receives no more, and the next 
   for await (const { offset } of member.stream()) {
     offsets.push(offset);
     if (offsets.length < limit) continue;
-    await member.connector.commitOffsets(); // including the current message
+    await member.stream().commitOffsets(); // including the current message
     break;
   }
   await member.stop();

@@ -146,7 +146,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await waitFor(() => read.at(-1) === 5, { timeoutMs: LIMIT_MS, description: 'the remaining messages' });
       abort.abort();
       await finished(second);
-      expect(read).toEqual([3, 4, 5]);
+      expect(read).toEqual([2, 3, 4, 5]);
 
       const third = member.stream().toReadable().resume();
       const end = finished(third);
@@ -171,7 +171,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await expect(waiting).resolves.toMatchObject({ value: { offset: 3 } });
       await first.return?.();
       await expect(first.next()).resolves.toEqual({ value: undefined, done: true });
-      expect(offsetsOf(await take(stream, 1))).toEqual([4]);
+      expect(offsetsOf(await take(stream, 2))).toEqual([3, 4]);
     });
 
     it('reject with CONSUMER_TIMEOUT when no message arrives, and can be started again', async () => {

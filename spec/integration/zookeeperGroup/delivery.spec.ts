@@ -72,7 +72,7 @@ const untilCount = (member: LocalMember, count: number): Promise<boolean> =>
 
 describe('after a loop over a stream ends', () => {
   it.each(['break', 'throw'] as const)(
-    'with a %s, the next loop counts the last message as processed and continues after it',
+    'with a %s, the next loop gets the last message again',
     async (how) => {
       const topic = await topicWith(6);
       await using member = await memberOf(topic, {}, { consume: false });
@@ -86,7 +86,7 @@ describe('after a loop over a stream ends', () => {
       await leave().catch((error: unknown) => {
         if (!(error instanceof Error) || error.message !== 'the application failed') throw error;
       });
-      await expect(take(member, 2)).resolves.toEqual([3, 4]);
+      await expect(take(member, 3)).resolves.toEqual([2, 3, 4]);
       await member.stop();
       await expect(stored(topic)).resolves.toBe('4');
     },
@@ -223,8 +223,12 @@ describe('a commit while a message is being processed, followed by a simulated c
     }
   }
 
-  it('loses that message with commitOffsets(), which counts it as consumed, as Scala does', async () => {
-    await expect(afterCrash(({ connector }) => connector.commitOffsets())).resolves.toEqual(range(6, 10));
+  it('loses that message with stream.commitOffsets(), which says that it is done', async () => {
+    await expect(afterCrash((member) => member.stream().commitOffsets())).resolves.toEqual(range(6, 10));
+  });
+
+  it('loses nothing with connector.commitOffsets(), which commits only the processed messages', async () => {
+    await expect(afterCrash(({ connector }) => connector.commitOffsets())).resolves.toEqual(range(5, 10));
   });
 
   it('loses nothing with commitOffsets(offsets), which commits exactly the given offsets', async () => {

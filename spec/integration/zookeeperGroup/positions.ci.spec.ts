@@ -89,7 +89,7 @@ describe.each([
     await expect(storedOf(zookeeper, 'manual', 'manual')).resolves.toEqual(new Map());
   });
 
-  it('commits the delivered messages or exactly the given offsets, and lowers an offset only after a seek', async () => {
+  it('commits the processed messages or exactly the given offsets, and lowers an offset only after a seek', async () => {
     await cluster.createTopic('commits', { partitions: 3 });
     for (const partition of [0, 1, 2]) {
       await producer.send(
@@ -114,7 +114,7 @@ describe.each([
     for await (const { partition, offset } of one.stream()) {
       handed.set(partition, offset + 1);
       if ([...handed.values()].reduce((sum, next) => sum + next, 0) < 15) continue;
-      await connector.commitOffsets(); // includes the message being processed
+      await one.stream().commitOffsets(); // includes the message being processed
       break;
     }
     // For a partition without delivered messages, it commits the start position, as the JVM client does.
@@ -211,7 +211,7 @@ describe.each([
             description: 'a rebalance',
           });
           const startedMs = performance.now();
-          await connector.commitOffsets();
+          await first.stream().commitOffsets();
           await connector.seek({ topic: 'held', partition: 0, nextOffset: 1 });
           connector.pause([{ topic: 'held', partition: 1 }]);
           inBody.tookMs = performance.now() - startedMs;

@@ -51,7 +51,7 @@ describe('Consumption, commits', () => {
     for (let count = 0; count < 3; count += 1) await loop.next();
     await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false });
     expect(store.stored.get('orders/0')).toBe(2);
-    await member.positions.commitAll();
+    await member.stream.commitOffsets();
     expect(store.stored.get('orders/0')).toBe(3);
     await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }); // positions never go back
     await member.positions.commitExactly([
@@ -78,9 +78,9 @@ describe('Consumption, commits', () => {
     const loop = member.stream.messages();
     await loop.next();
     const open = member.store.block();
-    const commits = [member.positions.commitAll()];
+    const commits = [member.stream.commitOffsets()];
     await loop.next();
-    commits.push(member.positions.commitAll());
+    commits.push(member.stream.commitOffsets());
     await loop.next();
     open();
     await Promise.all(commits);

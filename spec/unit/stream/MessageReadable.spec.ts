@@ -65,6 +65,7 @@ const READERS: Record<string, (stream: MessageStream<Buffer, Buffer>, work: Work
     for await (const message of stream.toReadable({ highWaterMark: 16 })) await work.on(message as Message);
   },
   'a pipeline to a Writable': (stream, work) => pipeline(stream.toReadable(), work.writable(1)),
+  'a pipeline to a Writable that buffers': (stream, work) => pipeline(stream.toReadable(), work.writable(16)),
   'a pipeline with an async generator in between': (stream, work) =>
     pipeline(stream.toReadable(), passedOn, work.writable(1)),
   'a pipeline to an async function': (stream, work) =>
@@ -114,13 +115,15 @@ describe.each(Object.entries(READERS))('MessageReadable, read by %s', (_how, rea
 });
 
 describe('MessageReadable', () => {
-  it('leaves a message unprocessed if the loop ends with break, and the next loop continues after it', async () => {
+  it('leaves a message unprocessed if the loop ends with break, and the next loop gets it again', async () => {
     const { stream, a } = parts();
     feed(a, 4);
     for await (const { offset } of stream.toReadable() as AsyncIterable<Message>) if (offset === 1) break;
     await turn();
     expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([2, 1]);
-    expect(await stream.messages().next()).toMatchObject({ value: { offset: 2 } });
+    const next = stream.messages().next();
+    feed(a, 3);
+    expect(await next).toMatchObject({ value: { offset: 1 } });
   });
 
   it('leaves a message unprocessed if its pipeline is aborted while processing it', async () => {

@@ -6,7 +6,7 @@ import type { MessageStream } from '../../../lib/stream/MessageStream';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
 import { holdUp } from '../../support/TurnMeter';
 import { messageSet, wrapper } from '../kafka/support/encodeMessageSet';
-import { DONE, feedCorrupt, parts, read } from './support/messageStreams';
+import { DONE, feedCorrupt, parts, read, readAndFinish } from './support/messageStreams';
 import { feed, feedRecords, infoOf, isPending, textOf } from './support/parts';
 
 describe('MessageStream, its loops', () => {
@@ -54,7 +54,9 @@ describe('MessageStream, its loops', () => {
     // The rejected loops have done no harm.
     expect(await first.next()).toMatchObject({ value: { offset: 1 } });
     await first.return?.();
-    expect(await unused.next()).toMatchObject({ value: { offset: 2 } });
+    const next = unused.next();
+    feed(a, 2);
+    expect(await next).toMatchObject({ value: { offset: 1 } });
   });
 
   it('rejects a second next() while one waits, and still resolves the first', async () => {
@@ -89,21 +91,6 @@ describe('MessageStream, its loops', () => {
     expect(await waiting).toMatchObject({ value: { offset: 0 } });
   });
 
-  it('leaves a message unprocessed after break and after an exception, until a new loop requests the next one', async () => {
-    const { stream, a } = parts();
-    feed(a, 4);
-    await read(stream, 2);
-    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([2, 1]);
-    const thrown = new Error('thrown by the application');
-    const loop = async (): Promise<void> => {
-      for await (const { offset } of stream) if (offset === 2) throw thrown;
-    };
-    await expect(loop()).rejects.toBe(thrown);
-    expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([3, 2]);
-    expect(await read(stream, 1)).toEqual(['3']);
-    expect(a.reader.processedOffset).toBe(3);
-  });
-
   it('returns batches of at most maxMessages, and rejects an invalid number', async () => {
     const { stream, a } = parts();
     feed(a, 5);
@@ -133,7 +120,7 @@ describe('MessageStream, its loops', () => {
     const info = infoOf(stream.queue, { stored: 5 });
     const inside = Array.from({ length: 10 }, (_, offset) => ({ offset, value: Buffer.from(`${offset}`) }));
     feedRecords(info, wrapper({ offset: 9 }, messageSet(inside)), 10);
-    expect(await read(stream, 5)).toEqual(['5', '6', '7', '8', '9']);
+    expect(await readAndFinish(stream, 5)).toEqual(['5', '6', '7', '8', '9']);
     const next = stream.messages().next();
     expect(await isPending(next)).toBe(true);
     expect(stream.queue.size).toBe(0);
@@ -201,7 +188,7 @@ describe('MessageStream, consumer.timeout.ms', () => {
     await expect(loop.next()).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT', retriable: true });
     await expect(read(stream, 1)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
     feed(a, 2);
-    expect(await read(stream, 1)).toEqual(['1']);
+    expect(await readAndFinish(stream, 1)).toEqual(['1']);
     // The same iterator can continue, too.
     expect(await loop.next()).toMatchObject({ value: { offset: 2 } });
   });
@@ -209,7 +196,7 @@ describe('MessageStream, consumer.timeout.ms', () => {
   it('times out at once with 0, but never if there is a message', async () => {
     const { stream, a } = parts({ timeoutMs: 0 });
     feed(a, 2);
-    expect(await read(stream, 2)).toEqual(['0', '1']);
+    expect(await readAndFinish(stream, 2)).toEqual(['0', '1']);
     await expect(read(stream, 1)).rejects.toMatchObject({ code: 'CONSUMER_TIMEOUT' });
   });
 

@@ -27,6 +27,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('pause' as const), partition }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('resume' as const), partition }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('seek' as const), partition, to: fc.nat(LAST) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('leave' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('rebalance' as const) }) },
 );
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
@@ -56,6 +57,8 @@ class Model {
   /** The same without the message in progress. */
   readonly processed = this.infos.map(() => 0);
   inProgress: number | null = null;
+  /** True if the loop was left, and the next has not started. */
+  isLeft = false;
 
   async do(one: Step): Promise<void> {
     switch (one.kind) {
@@ -82,6 +85,10 @@ class Model {
         this.infos[one.partition]?.seek(one.to);
         this.positions[one.partition] = this.processed[one.partition] = one.to;
         if (this.inProgress === one.partition) this.inProgress = null;
+        return;
+      case 'leave':
+        await this.puller.leave();
+        this.isLeft = true;
         return;
       case 'rebalance':
         this.asked = [];
@@ -117,8 +124,11 @@ class Model {
 
   /** Requests the next message or batch. Returns true if there was anything. */
   async #request(most: number | null): Promise<boolean> {
-    if (this.inProgress !== null) this.processed[this.inProgress] = this.positions[this.inProgress] ?? -1;
+    const last = this.inProgress;
+    if (last !== null && this.isLeft) this.positions[last] = this.processed[last] ?? -1;
+    else if (last !== null) this.processed[last] = this.positions[last] ?? -1;
     this.inProgress = null;
+    this.isLeft = false;
     try {
       const batch = most === null ? undefined : await this.puller.batch(most);
       const single = most === null ? await this.puller.message() : undefined;
@@ -128,6 +138,7 @@ class Model {
       return messages.length > 0;
     } catch (error) {
       if (!ConnectorError.is(error)) throw error;
+      if (error.code === 'LOOP_LEFT_TWICE' && error.context.partition === last) return true;
       const { partition: failed = -1, offset = -1 } = error.context;
       expect([error.code, offset]).toEqual(['DECODE_FAILED', this.#next(failed)]);
       expect(isBad(offset)).toBe(true);
@@ -154,7 +165,7 @@ function same(a: number | null, b: number | undefined): boolean {
 }
 
 describe('PullLoop, with random events', () => {
-  it('delivers each message once and in order, from each position on, and counts it as processed only after the next request', async () => {
+  it('delivers the messages in order from each position on, repeats only one at which a loop was left, and counts each as processed only after the next request', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 120 }), async (steps) => {
         const model = new Model();

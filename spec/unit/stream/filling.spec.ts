@@ -21,9 +21,8 @@ useStoppedClock();
 it('after a loop with minMessages, the next loop moves the position past the offset gap after the last batch', async () => {
   const { stream, a } = recordingParts();
   feedRecords(a, messageSet([{ offset: 0 }]), 3);
-  const loop = stream.batches({ minMessages: 1 });
-  await loop.next();
-  await loop.return?.();
+  const ending = new AbortController();
+  for await (const _ of stream.batches({ minMessages: 1, signal: ending.signal })) ending.abort();
   expect([await isPending(stream.messages().next()), a.reader.processedOffset]).toEqual([true, 3]);
 });
 

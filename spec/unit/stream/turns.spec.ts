@@ -60,7 +60,15 @@ it('a partition yields to another even if each message is read by a new loop', a
   const { stream, a, b } = parts();
   for (const partition of [a, b]) feed(partition, 100);
   let partitions = '';
-  for (let loops = 0; loops < 6; loops += 1) partitions += await partitionsOf(stream, 1, 60);
+  const readOne = async (): Promise<void> => {
+    const ending = new AbortController();
+    for await (const { partition } of stream.messages({ signal: ending.signal })) {
+      partitions += String(partition);
+      await sleep(60);
+      ending.abort();
+    }
+  };
+  for (let loops = 0; loops < 6; loops += 1) await passUntil(readOne());
   expect(partitions).toBe('001100');
 });
 

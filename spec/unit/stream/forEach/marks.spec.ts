@@ -256,6 +256,48 @@ describe('the draining signal', () => {
     },
   );
 
+  it('makes a batch come again if its function took the signal, and returns after the abort without a mark', async () => {
+    const parts = start();
+    const { a, call, warnings } = parts;
+    feed(a, 3);
+    const first = await call('0@0,1,2');
+    const rebalanced = rebalance(parts);
+    await first.end();
+    await rebalanced;
+    expect([a.reader.processedOffset, a.fetch.offset]).toEqual([0, 0]);
+    expect(warnings).toEqual([
+      expect.stringContaining('the batch at offset 0 of orders/0 will be delivered again'),
+    ]);
+  });
+
+  it('causes no warning about a batch that a seek has replaced', async () => {
+    const parts = start();
+    const { a, call, warnings } = parts;
+    feed(a, 3);
+    const first = await call('0@0,1,2');
+    a.seek(7);
+    await pass();
+    const rebalanced = rebalance(parts);
+    await first.end();
+    await rebalanced;
+    expect([first.draining.aborted, a.reader.processedOffset, warnings]).toEqual([true, 7, []]);
+  });
+
+  it('does not affect a batch whose function has not taken it, even if it took that of an earlier batch', async () => {
+    const parts = recordingParts();
+    const { stream, a, warnings } = parts;
+    feed(a, 4);
+    let rebalanced: Promise<void> | undefined;
+    const work = ({ nextOffset }: MessageBatch, context: BatchContext): void => {
+      if (nextOffset === 2) expect(context.draining.aborted).toBe(false);
+      else rebalanced = rebalance(parts);
+    };
+    void stream.forEachBatch(work, { maxMessages: 2 });
+    await pass();
+    await rebalanced;
+    expect([a.reader.processedOffset, warnings]).toEqual([4, []]);
+  });
+
   it("is aborted with the loop's signal, and the next loop gets the rest of the batch", async () => {
     const stop = new AbortController();
     const { stream, a, call, loop, work, started } = start({ signal: stop.signal });

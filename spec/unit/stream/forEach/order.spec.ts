@@ -3,7 +3,7 @@ import type { PartitionTopicInfo } from '../../../../lib/stream/partition/Partit
 import { waitFor } from '../../../support/waitFor';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
 import { feedKeys, ManualWork } from '../support/ManualWork';
-import { parts, read } from '../support/messageStreams';
+import { parts, read, readAndFinish } from '../support/messageStreams';
 import { FakeLease, feed, feedRecords, isPending, startStream } from '../support/parts';
 
 /** Fails only if the partition stands still, because the time for thousands of messages depends on the machine. */
@@ -189,7 +189,7 @@ describe('forEach', () => {
 
   it('continues where the previous loop stopped, and leaves the remaining messages to the next loop after an abort', async () => {
     feed(a, 5);
-    expect(await read(stream, 1)).toEqual(['0']);
+    expect(await readAndFinish(stream, 1)).toEqual(['0']);
     const ending = new AbortController();
     const loop = stream.forEach(calls.work, { signal: ending.signal });
     await expect(stream.forEach(calls.work)).rejects.toMatchObject({ code: 'STREAM_BUSY' });

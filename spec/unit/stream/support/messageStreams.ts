@@ -1,3 +1,4 @@
+import type { KafkaStream } from '../../../../lib/common/types';
 import type { MessageStreamSettings } from '../../../../lib/stream/MessageStream';
 import type { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { CRC_AT, damaged, entry } from '../../kafka/support/encodeMessageSet';
@@ -31,6 +32,16 @@ export async function read(
   for await (const message of stream) {
     values.push(textOf(message));
     if (values.length === count) break;
+  }
+  return values;
+}
+
+/** Like `read`, but the loop ends with its signal, so the last message is processed and the next loop continues after it. */
+export async function readAndFinish(stream: KafkaStream, count: number): Promise<(string | null)[]> {
+  const values: (string | null)[] = [];
+  const ending = new AbortController();
+  for await (const message of stream.messages({ signal: ending.signal })) {
+    if (values.push(textOf(message)) === count) ending.abort();
   }
   return values;
 }
