@@ -97,7 +97,7 @@ describe('connector.commitOffsets() during a for await loop', () => {
     await member.claim([0]);
     const loop = await loopAt(0);
     const released = member.release();
-    await until('the drain', () => member.consumption.partitions[0]?.isDraining);
+    await until('the drain', () => member.stream.inProgress?.partition.isDraining);
     await member.positions.commitAll();
     void loop.next();
     await released;

@@ -289,7 +289,7 @@ describe('the draining signal', () => {
     feed(a, 4);
     let rebalanced: Promise<void> | undefined;
     const work = ({ nextOffset }: MessageBatch, context: BatchContext): void => {
-      if (nextOffset === 2) expect(context.draining.aborted).toBe(false);
+      if (nextOffset === 2) context.draining.throwIfAborted();
       else rebalanced = rebalance(parts);
     };
     void stream.forEachBatch(work, { maxMessages: 2 });
