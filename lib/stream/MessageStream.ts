@@ -328,9 +328,9 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     cluster,
     confirmEmpty,
   }: {
-    readonly confirmEmpty?: ConfirmEmpty;
     readonly lease: Lease;
     readonly cluster: Pick<Cluster, 'lookUpOffsets'>;
+    readonly confirmEmpty: ConfirmEmpty;
   }): void {
     this.#lease = lease;
     this.ends.assign(this.queue.partitions, cluster, confirmEmpty);

@@ -2,7 +2,7 @@ import { delay } from '../../common/delay';
 import type { ConnectorError } from '../../common/errors';
 import type { AttemptContext, Message, WorkContext } from '../../common/types';
 import type { Decoding } from '../Decoding';
-import { bytesOf } from '../partition/PartitionReader';
+import { heldBytesOf } from '../memory/messageBytes';
 
 export const RETRY_BACKOFF = { firstMs: 100, maxMs: 30_000 };
 const NO_MESSAGES = [] as const;
@@ -104,9 +104,11 @@ export class Task {
     return this.#attempt;
   }
 
-  /** The size of the keys and values of the task's messages. */
+  /** The size of the keys, values and headers of the task's messages. */
   get bytes(): number {
-    return this.messages.reduce((sum, message) => sum + bytesOf(message), 0);
+    let bytes = 0;
+    for (const message of this.messages) bytes += heldBytesOf(message);
+    return bytes;
   }
 
   get signal(): AbortSignal {
