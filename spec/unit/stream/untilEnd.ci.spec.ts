@@ -1,5 +1,6 @@
 import type { KafkaStream, LoopOptions, Message } from '../../../lib/common/types';
 import { TOPIC_AUTHORIZATION_FAILED } from '../../../lib/kafka/protocol/errorCodes';
+import { END_UNKNOWN, NO_END } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { brokerWith, range, until } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf, values } from '../fetch/support/parts';
@@ -105,7 +106,9 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     await member.claim([0, 1, 2, 3]);
     member.positions.pause(all);
     const seen = readAll(member);
-    await until('the ends are known', () => broker.listed.length === 4);
+    await until('the ends are known', () =>
+      member.stream.queue.partitions.every(({ endOffset }) => ![END_UNKNOWN, NO_END].includes(endOffset)),
+    );
     for (const { partition } of all) broker.produce('orders', partition, 'later');
     member.positions.resume(all);
     expect(await seen).toEqual(['0@0', '1@0', '2@0', ...range(3, 0, 6)]);
