@@ -9,71 +9,98 @@ import type { Context } from '../config/Context';
 /** How long a topic must stay missing. A broker that has just started may not know it yet. */
 const MISSING_MS = 3_000;
 const POLL_MS = 500;
+/** After a session has timed out, the servers notice it, and tell the other members, within half a session. */
+const SESSIONS_PER_CRASH = 1.5;
 
-/** Decides whether a loop with `until` may end although its stream has no partitions. */
+/**
+ * Decides when a loop with `until` may end although its stream has no partitions. That is right for a spare stream or a
+ * surplus member. But it would report success with nothing read if the topic is missing, or if a crashed member still
+ * has the partitions.
+ */
 export class EmptyStreams {
   readonly #context: Context;
   /**
-   * When every member that had crashed before this one started has lost its session. Until then, such a member may hold
-   * all partitions. Null before the first session.
+   * When the members that had crashed before this one started are gone from the group. Null before the first session,
+   * and in groups that need no wait.
    */
-  #crashedGoneMs: MonotonicMs | null = null;
+  #predecessorsGoneMs: MonotonicMs | null = null;
 
   constructor(context: Context) {
     this.#context = context;
     const { config, events } = context;
     const membership = config['group.membership'];
     // With the classic protocol, the join itself waits for crashed members.
-    if (membership === 'none' || (membership === 'coordinator' && config['group.protocol'] === 'classic'))
-      return;
+    const isClassic = membership === 'coordinator' && config['group.protocol'] === 'classic';
+    if (membership === 'none' || isClassic) return;
     events.on('session:connected', ({ timeoutMs }) => {
-      // The servers notice the timeout, and this member learns of it, within half a session.
-      this.#crashedGoneMs ??= performance.now() + 1.5 * timeoutMs + POLL_MS;
+      this.#predecessorsGoneMs ??= performance.now() + SESSIONS_PER_CRASH * timeoutMs + POLL_MS;
     });
     events.on('rebalance:finished', ({ owned }) => {
-      if (owned.length > 0) this.#crashedGoneMs = 0;
+      // A member that has had partitions has lost them to a living one.
+      if (owned.length > 0) this.#predecessorsGoneMs = -Infinity;
     });
   }
 
   /**
-   * Resolves with null when the loop may end, or with the error that it must throw. The next assignment aborts `signal`.
+   * Resolves when the loop may end. The next assignment aborts `signal`, and the outcome then means nothing.
    *
-   * @param topic - null for the stream of a topic filter
+   * @param topic - the stream's topic, or null for the stream of a topic filter
+   * @param owned - the partitions of all streams of this member
+   * @throws ConnectorError BROKER_ERROR if the topic does not exist, or if the brokers refuse to describe it
    */
   async confirm(
     topic: string | null,
     owned: readonly TopicPartition[],
     cluster: Cluster,
     signal: AbortSignal,
-  ): Promise<ConnectorError | null> {
-    const isKnown = topic === null || owned.some((at) => at.topic === topic);
-    const error = isKnown ? null : await this.#confirmTopic(topic, cluster, signal);
-    const leftMs = (this.#crashedGoneMs ?? 0) - performance.now();
-    if (error === null && owned.length === 0 && leftMs > 0) {
-      this.#context.logger.info(
-        'this member has no partitions, so its loop with until waits for crashed members to time out',
-      );
-      await delay(Math.ceil(leftMs), signal);
-    }
-    return error;
+  ): Promise<void> {
+    if (topic !== null && !owned.some((at) => at.topic === topic))
+      await this.#confirmTopic(topic, cluster, signal);
+    if (owned.length === 0) await this.#outwaitPredecessors(signal);
   }
 
-  async #confirmTopic(topic: string, cluster: Cluster, signal: AbortSignal): Promise<ConnectorError | null> {
-    for (let missingMs = 0; !signal.aborted; await delay(POLL_MS, signal)) {
-      const found = await orError(cluster.partitionsOf([topic], signal).then((all) => all.get(topic)));
-      if (ConnectorError.is(found)) {
-        if (!found.retriable) return found;
-        // Without any sign that the topic is missing, an outage must not keep an idle member from ending.
-        if (missingMs === 0) break;
-      } else if (found?.length !== 0) {
-        // If the topic has only just appeared, a rebalance will follow.
-        if (missingMs > 0) await delay(this.#context.config['metadata.max.age.ms'] + MISSING_MS, signal);
-        break;
-      } else if ((missingMs += POLL_MS) > MISSING_MS) {
-        const text = `topic ${excerpt(topic)} does not exist, or the client needs Describe permission for it. A loop with until does not wait for it`;
-        return new ConnectorError('BROKER_ERROR', text, { topic });
-      }
+  async #confirmTopic(topic: string, cluster: Cluster, signal: AbortSignal): Promise<void> {
+    let presence = await presenceOf(topic, cluster, signal);
+    // Without a sign that the topic is missing, an outage must not keep an idle member from ending.
+    if (presence !== 'missing') return;
+    let missingMs = 0;
+    while (presence !== 'present') {
+      if (presence === 'missing' && (missingMs += POLL_MS) > MISSING_MS) throw missingTopic(topic);
+      await delay(POLL_MS, signal);
+      if (signal.aborted) return;
+      presence = await presenceOf(topic, cluster, signal);
     }
-    return null;
+    // The topic has just appeared, so a rebalance follows as soon as the group has noticed it.
+    await delay(this.#context.config['metadata.max.age.ms'] + MISSING_MS, signal);
   }
+
+  async #outwaitPredecessors(signal: AbortSignal): Promise<void> {
+    const leftMs = Math.ceil((this.#predecessorsGoneMs ?? -Infinity) - performance.now());
+    if (leftMs <= 0 || signal.aborted) return;
+    this.#context.logger.info(
+      `this member has no partitions, and a member that has crashed may still have them. So its loop with until waits ` +
+        `for ${Math.ceil(leftMs / 1000)} s, until such a member has timed out`,
+    );
+    await delay(leftMs, signal);
+  }
+}
+
+/** Resolves with `unknown` during an outage. Rejects for an error that will not pass, such as a missing permission. */
+async function presenceOf(
+  topic: string,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<'present' | 'missing' | 'unknown'> {
+  const found = await orError(cluster.partitionsOf([topic], signal).then((all) => all.get(topic)));
+  if (!ConnectorError.is(found)) return found?.length === 0 ? 'missing' : 'present';
+  if (found.retriable) return 'unknown';
+  throw found;
+}
+
+function missingTopic(topic: string): ConnectorError {
+  return new ConnectorError(
+    'BROKER_ERROR',
+    `topic ${excerpt(topic)} does not exist, or the client needs Describe permission for it. A loop with until does not wait for it`,
+    { topic },
+  );
 }

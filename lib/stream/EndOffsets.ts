@@ -24,8 +24,8 @@ const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 const WARN_AFTER_MS = 5_000;
 
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
-/** Resolves with null when a loop may end although its stream has no partitions, or with the error that it must throw. */
-export type ConfirmEmpty = (signal: AbortSignal) => Promise<ConnectorError | null>;
+/** Called if a stream has no partitions. Resolves when its loop may end, or rejects with the loop's error. */
+export type ConfirmEmpty = (signal: AbortSignal) => Promise<void>;
 
 /**
  * Looks up and tracks the offsets at which a loop with the `until` option stops.
@@ -39,54 +39,60 @@ export class EndOffsets {
    * Returns true if no rebalance is in progress. During a rebalance, the stream may be about to get more partitions.
    */
   readonly #isSettled: () => boolean;
+  readonly #wakeLoop: () => void;
   #partitions: readonly PartitionTopicInfo[] = [];
-  /** Used to look up end offsets. Null until the stream gets its first assignment. */
-  #cluster: Leaders | null = null;
+  /** Null until the stream gets its first assignment. */
+  #source: { readonly cluster: Leaders; readonly confirmEmpty: ConfirmEmpty } | null = null;
   /** Cancels the look-up of the end offsets. Null unless a loop with `until` is running. */
   #lookUp: AbortController | null = null;
   /** The offsets that the application has listed in the `until` option, by partition key. */
   #limits: ReadonlyMap<string, number> = new Map();
-  #confirmEmpty: ConfirmEmpty | undefined;
-  #emptiness: 'unconfirmed' | ConnectorError | null = null;
-  readonly #wake: () => void;
+  /** The keys of the partitions whose end offset is the start of an open transaction. */
+  readonly #cutShort = new Set<string>();
+  /** Whether the loop may end if the stream has no partitions. */
+  #emptiness: 'unconfirmed' | 'confirmed' | { readonly error: unknown } = 'unconfirmed';
 
   constructor(
     settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel },
     isSettled: () => boolean,
-    wake: () => void,
+    wakeLoop: () => void,
   ) {
-    this.#wake = wake;
     this.#settings = settings;
     this.#isSettled = isSettled;
+    this.#wakeLoop = wakeLoop;
   }
 
   /**
    * Sets the partitions of the stream after a rebalance. Partitions that the stream already had keep their end offsets.
    */
-  assign(partitions: readonly PartitionTopicInfo[], cluster: Leaders, confirmEmpty?: ConfirmEmpty): void {
-    this.#confirmEmpty = confirmEmpty;
+  assign(partitions: readonly PartitionTopicInfo[], cluster: Leaders, confirmEmpty: ConfirmEmpty): void {
     const isSet = this.#lookUp !== null;
     const known = new Map(isSet ? this.#partitions.map((one) => [keyOf(one), one.endOffset]) : []);
     this.clear();
     this.#partitions = partitions;
-    this.#cluster = cluster;
+    this.#source = { cluster, confirmEmpty };
     if (isSet) this.#start(known);
   }
 
   /** Makes each partition stop at its current end offset, or at its offset in `limits` if that is lower. */
   set(limits: readonly NextOffset[]): void {
     this.#limits = new Map(limits.map((at) => [keyOf(at), at.nextOffset]));
+    this.#cutShort.clear();
     this.#start(new Map());
   }
 
   /**
    * Returns true if every partition has been read up to its end offset.
    *
-   * @throws ConnectorError if all unfinished partitions have failed, because they would never reach their end offsets
+   * @throws ConnectorError if all unfinished partitions have failed, because they would never reach their end offsets,
+   *   or if the stream's topic does not exist
    */
   areReached(): boolean {
-    if (this.#lookUp === null || !this.#isSettled() || this.#emptiness === 'unconfirmed') return false;
-    if (this.#emptiness !== null) throw this.#emptiness;
+    if (this.#lookUp === null || !this.#isSettled()) return false;
+    if (this.#partitions.length === 0) {
+      if (typeof this.#emptiness === 'object') throw this.#emptiness.error;
+      return this.#emptiness === 'confirmed';
+    }
     if (!this.#partitions.every((one) => one.isAtEnd || one.hasThrown || !one.isRunning)) return false;
     const failure = this.#partitions.find((one) => !one.isAtEnd && one.isRunning)?.failure ?? null;
     if (failure !== null) throw failure;
@@ -111,16 +117,20 @@ export class EndOffsets {
     // Each request to a broker adds an abort listener. Many listeners are not a leak here.
     setMaxListeners(Infinity, signal);
     for (const partition of this.#partitions) partition.setEnd(known.get(keyOf(partition)) ?? END_UNKNOWN);
-    if (this.#cluster !== null) void this.#keepEnds(this.#cluster, signal);
-    const confirming = this.#partitions.length === 0 ? this.#confirmEmpty?.(signal) : undefined;
-    this.#emptiness = confirming === undefined ? null : 'unconfirmed';
-    void confirming
-      ?.catch(() => null)
-      .then((error) => {
-        if (signal.aborted) return;
-        this.#emptiness = error;
-        this.#wake();
-      });
+    if (this.#source === null) return;
+    if (this.#partitions.length === 0) void this.#confirm(this.#source.confirmEmpty, signal);
+    else void this.#keepEnds(this.#source.cluster, signal);
+  }
+
+  async #confirm(confirmEmpty: ConfirmEmpty, signal: AbortSignal): Promise<void> {
+    this.#emptiness = 'unconfirmed';
+    const emptiness = await confirmEmpty(signal).then(
+      () => 'confirmed' as const,
+      (error: unknown) => ({ error }),
+    );
+    if (signal.aborted) return;
+    this.#emptiness = emptiness;
+    this.#wakeLoop();
   }
 
   /**
@@ -167,15 +177,11 @@ export class EndOffsets {
 
   /** Without this warning, a job would report success although an open transaction has hidden later messages. */
   #warnOfEarlyEnds(): void {
-    const held = this.#partitions.filter(
-      (one) =>
-        one.endOffset === one.fetch.readableEnd &&
-        one.endOffset < one.highWatermark &&
-        !this.#limits.has(keyOf(one)),
-    );
-    if (held.length === 0) return;
+    const early = this.#partitions.filter((one) => this.#cutShort.has(keyOf(one)));
+    if (early.length === 0) return;
     this.#settings.logger.warn(
-      `a loop with until ends at an open transaction in ${namesOf(held)}, so the later messages there are left for the next run`,
+      `a loop with until ends at an open transaction in ${namesOf(early)}, so the later messages there are left for the ` +
+        'next run. To wait for it, pass the result of admin.listOffsets as until',
     );
   }
 
@@ -196,7 +202,6 @@ export class EndOffsets {
   ): Promise<void> {
     const { isolationLevel } = this.#settings;
     const isCommitted = isolationLevel === 'read_committed';
-    const listed = new Set(partitions.filter((one) => isCommitted && this.#limits.has(keyOf(one))));
     const readableEnds = new Map<PartitionTopicInfo, number>();
     const highWatermarks = new Map<PartitionTopicInfo, number>();
     const ask = (
@@ -211,15 +216,20 @@ export class EndOffsets {
         onOffset: (partition, offset, timestampMs) => {
           found.set(partition, offset);
           const readable = readableEnds.get(partition);
-          const highest = listed.has(partition) ? highWatermarks.get(partition) : readable;
-          if (readable === undefined || highest === undefined) return;
-          lookUp.onOffset(partition, this.#limitOf(partition) <= highest ? highest : readable, timestampMs);
+          const highest = isCommitted ? highWatermarks.get(partition) : readable;
+          if (readable === undefined || highest === undefined || lookUp.signal.aborted) return;
+          const key = keyOf(partition);
+          const limit = this.#limitOf(partition);
+          const isAwaited = this.#limits.has(key) && limit <= highest;
+          if (!isAwaited && readable < Math.min(highest, limit)) this.#cutShort.add(key);
+          lookUp.onOffset(partition, isAwaited ? highest : readable, timestampMs);
         },
       });
-    // In parallel, so that a slow broker does not delay the second request to the others.
+    // In parallel, so that a slow broker does not delay the second request to the others. The high watermark comes first,
+    // so that a message that is written between the two requests does not look like an open transaction.
     await Promise.all([
+      ask(isCommitted ? partitions : [], 'read_uncommitted', highWatermarks),
       ask(partitions, isolationLevel, readableEnds),
-      ask([...listed], 'read_uncommitted', highWatermarks),
     ]);
   }
 

@@ -162,7 +162,9 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0]);
     await until('the queued messages', () => member.stream.queue.size === 1);
-    for await (const { offset } of member.stream) if (offset === 2) break;
+    const ending = new AbortController();
+    for await (const { offset } of member.stream.messages({ signal: ending.signal }))
+      if (offset === 2) ending.abort();
     broker.log('orders', 0).truncate(1);
     await until(
       'the reset',
