@@ -105,10 +105,6 @@ export class TopicIdentity {
     return this.#status === 'current' && performance.now() - this.#confirmedMs < CONFIRMED_MS;
   }
 
-  get confirmedId(): string | null {
-    return this.isConfirmed ? this.id : null;
-  }
-
   report(evidence: keyof typeof TRANSITIONS): void {
     const [from, to]: Transition = TRANSITIONS[evidence];
     if (from.includes(this.#status)) this.#status = to;

@@ -5,6 +5,8 @@ import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import { DualOffsetStore } from './DualOffsetStore';
 import { KafkaOffsetStore } from './KafkaOffsetStore';
 import type { OffsetStore } from './OffsetStore';
+import { StoredTopicIds } from './StoredTopicIds';
+import { topicIdsAt } from './topicIdsAt';
 import { ZookeeperOffsetStore, type AssertOwned, type OutdatedOffsets } from './ZookeeperOffsetStore';
 
 /** The offset stores for the connector's group during one ZooKeeper session. */
@@ -27,15 +29,18 @@ export function sessionOffsets(
 ): SessionOffsets {
   const { config } = context;
   const group = config['group.id'];
+  const paths = new GroupPaths(group);
+  const topicIds = new StoredTopicIds(session, paths, topicIdsAt(cluster));
   const inZookeeper = new ZookeeperOffsetStore(
     session,
-    new GroupPaths(group),
+    paths,
+    topicIds,
     outdatedOffsetsOf(context, cluster),
     assertOwned,
   );
   const topicRecreated = (topic: string): void => {
     const { id } = cluster.metadata.topic(topic).identity;
-    if (id !== null) inZookeeper.topicRecreated(topic, id);
+    if (id !== null) topicIds.recreated(topic, id);
   };
   if (config['offsets.storage'] === 'zookeeper') return { store: inZookeeper, inZookeeper, topicRecreated };
   const inKafka = new KafkaOffsetStore(context, { group, cluster, isValid: () => session.isValid });
@@ -46,7 +51,6 @@ export function sessionOffsets(
 function outdatedOffsetsOf({ logger }: Context, cluster: Cluster): OutdatedOffsets {
   return {
     onRecreated: (topic) => cluster.foundRecreated(topic),
-    idOf: (topic) => cluster.metadata.topic(topic).identity.confirmedId,
     onDoubt: (topic) =>
       logger.warn(
         `topic "${topic}" is newer in ZooKeeper than the group's offsets for it. Reading continues at these offsets, which is ` +

@@ -8,6 +8,8 @@ import type { NextOffset } from '../../common/types';
 import { MARKS } from '../../group/migration/marks';
 import { KafkaOffsetStore, OFFSETS_PER_COMMIT } from '../../offsets/KafkaOffsetStore';
 import type { OffsetStore } from '../../offsets/OffsetStore';
+import { StoredTopicIds } from '../../offsets/StoredTopicIds';
+import { topicIdsAt } from '../../offsets/topicIdsAt';
 import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
 import { GroupPaths } from '../../zookeeper/paths';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
@@ -40,10 +42,15 @@ export async function writeOffsets(
   }
   if (stores.includes('kafka')) await writeTo(access, 'Kafka', kafkaStore(access, record), offsets);
   if (stores.includes('zookeeper') && session !== undefined) {
-    const store = new ZookeeperOffsetStore(session, new GroupPaths(group));
-    // Otherwise the next member would notice the recreation, and discard these offsets too.
-    await store.markRecreated(offsets, (topic) => access.cluster.metadata.topic(topic).identity.id);
-    await writeTo(access, 'ZooKeeper', store, offsets);
+    const paths = new GroupPaths(group);
+    const topicIds = new StoredTopicIds(session, paths, topicIdsAt(access.cluster));
+    try {
+      // Otherwise the next member would notice a recreation, and discard the new offsets with the old ones.
+      for (const mark of (await topicIds.checkAll(offsets, access.signal)).values()) orThrow(mark);
+    } catch (cause) {
+      throw writeFailure(access, 'ZooKeeper', cause);
+    }
+    await writeTo(access, 'ZooKeeper', new ZookeeperOffsetStore(session, paths, topicIds), offsets);
   }
   const after = await readGroup(access, group);
   const [cause] = after.errors;
@@ -82,9 +89,13 @@ async function writeTo(
       report(some.length);
     }
   } catch (cause) {
-    const text = `the offsets could not be written to ${name}: ${errorText(access.cluster.hints.addTo(signal.reason ?? cause))}. Some may have changed; describe the group before you start it`;
-    throw new ConnectorError('COMMIT_FAILED', text, { cause });
+    throw writeFailure(access, name, cause);
   }
+}
+
+function writeFailure({ cluster, signal }: ClusterAccess, name: string, cause: unknown): ConnectorError {
+  const text = `the offsets could not be written to ${name}: ${errorText(cluster.hints.addTo(signal.reason ?? cause))}. Some may have changed; describe the group before you start it`;
+  return new ConnectorError('COMMIT_FAILED', text, { cause });
 }
 
 function kafkaStore(

@@ -8,6 +8,7 @@ import type { MigrationNodes } from '../../group/migration/MigrationNodes';
 import { currentOffsetsIn } from '../../group/migration/OffsetCopies';
 import { blocked } from '../../group/migration/phases';
 import { aheadInZookeeper } from '../../group/migration/phaseWithoutState';
+import { NotKnownYet } from '../../offsets/OffsetStore';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { notMigrating } from '../groups/migrationState';
@@ -55,7 +56,7 @@ async function tryToFinish(access: ClusterAccess, group: string, marking: Deadli
     // configured for ZooKeeper may have created them again.
     if (zookeeper === null) return null;
     const ahead = await withKafkaGroup(access, group, async (one) =>
-      aheadInZookeeper(nodes, await one.offsets()),
+      aheadInZookeeper(nodes, access.cluster, await one.offsets()),
     );
     if (ahead.length > 0)
       access.logger.warn(
@@ -132,10 +133,11 @@ function markOffsets(
     );
     const partitions = [...new Map(known.map((at) => [keyOf(at), at])).values()];
     const missing = partitions.filter((at) => (inKafka.get(keyOf(at))?.offset ?? NO_OFFSET) < 0);
-    const copies = await currentOffsetsIn(nodes, access.cluster).read(missing);
+    const copies = await currentOffsetsIn(nodes, access.cluster).read(missing, access.signal);
     const positions = partitions.map(({ topic, partition }) => {
       const key = keyOf({ topic, partition });
       const [stored, copy] = [inKafka.get(key), copies.get(key)];
+      if (copy instanceof NotKnownYet) throw copy;
       if (ConnectorError.is(copy)) throw blocked(`${copy.message}. Correct or delete that node`);
       const own = stored && { nextOffset: stored.offset, leaderEpoch: stored.leaderEpoch };
       return { nextOffset: NO_OFFSET, ...(copy ?? own), topic, partition, metadata };

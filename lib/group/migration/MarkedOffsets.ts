@@ -3,7 +3,13 @@ import { ConnectorError } from '../../common/errors';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Cluster } from '../../cluster/Cluster';
-import { isPosition, type OffsetStore, type Renewal, type StoredPositions } from '../../offsets/OffsetStore';
+import {
+  isPosition,
+  NotKnownYet,
+  type OffsetStore,
+  type Renewal,
+  type StoredPositions,
+} from '../../offsets/OffsetStore';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { MigrationNodes } from './MigrationNodes';
 import { missingOffsets } from './missingOffsets';
@@ -51,8 +57,8 @@ export class MarkedOffsets implements OffsetStore {
     const missing = missingOffsets(partitions, positions, cluster);
     const nodes = this.#options.nodes();
     if (nodes !== null)
-      for (const [key, copy] of await currentOffsetsIn(nodes, cluster).read(missing))
-        if (isPosition(copy)) positions.set(key, copy);
+      for (const [key, copy] of await currentOffsetsIn(nodes, cluster).read(missing, signal))
+        if (isPosition(copy) || copy instanceof NotKnownYet) positions.set(key, copy);
 
     const unmarked = partitions.flatMap(({ topic, partition }) => {
       const key = keyOf({ topic, partition });

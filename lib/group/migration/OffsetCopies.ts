@@ -9,6 +9,9 @@ import { NO_EPOCH } from '../../kafka/protocol/leaderEpoch';
 import type { CommittedPosition } from '../../kafka/protocol/offsetCommit';
 import type { StoredPartition } from '../../kafka/protocol/offsetFetch';
 import { largerOf } from '../../offsets/DualOffsetStore';
+import { NotKnownYet } from '../../offsets/OffsetStore';
+import { isOutdated, StoredTopicIds } from '../../offsets/StoredTopicIds';
+import { topicIdsAt } from '../../offsets/topicIdsAt';
 import { ZookeeperOffsetStore } from '../../offsets/ZookeeperOffsetStore';
 import { encodeOffset, NO_OFFSET } from '../../zookeeper/offsetText';
 import type { KafkaGroup } from './KafkaGroup';
@@ -44,9 +47,11 @@ export interface OffsetCopiesOptions {
  */
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
+  readonly #topicIds: StoredTopicIds;
 
   constructor(options: OffsetCopiesOptions) {
     this.#options = options;
+    this.#topicIds = topicIdsIn(options.nodes, options.cluster);
   }
 
   /** Returns the partitions of all topics for which the group has ever had an owner or a committed offset. */
@@ -158,7 +163,7 @@ export class OffsetCopies {
    * it checks the migration phase and reads Kafka's offsets. It then writes a znode only if its version is unchanged.
    */
   async refresh(): Promise<void> {
-    const { nodes, kafka } = this.#options;
+    const { nodes, kafka, signal } = this.#options;
     const { session, paths } = nodes;
     const before = new Map(
       await inParallel(await partitionsBelow(session, paths.offsets), async (at) => {
@@ -167,25 +172,34 @@ export class OffsetCopies {
     );
     if ((await nodes.read())?.phase !== 'coordinator') return;
     const offsets = (await kafka.offsets()).filter(({ offset }) => offset >= 0);
+    const marks = await this.#topicIds.checkAll(offsets, signal);
     const outcomes = await inParallel(offsets, async ({ topic, partition, offset }) => {
+      const mark = marks.get(topic) ?? null;
+      if (ConnectorError.is(mark)) return 'skipped';
       const [path, data] = [paths.offset(topic, partition), encodeOffset(offset)];
       const node = before.get(keyOf({ topic, partition }));
       if (node == null) return session.createWithParents(path, data, 'persistent');
-      return node.data.equals(data) ? 'written' : session.replace(path, data, node.version);
+      const isCurrent = node.data.equals(data) && !isOutdated(node, mark);
+      return isCurrent ? 'written' : session.replace(path, data, node.version);
     });
+    await this.#topicIds.store(offsets);
     // Start over after a conflict, because the concurrent update may have written older offsets.
     if (outcomes.includes('changed')) await this.refresh();
   }
 
   async #read(existing: readonly TopicPartition[]): Promise<Row[]> {
-    const { nodes, kafka } = this.#options;
+    const { nodes, kafka, cluster, signal } = this.#options;
     const inKafka = byKey(await kafka.offsets({ requireStable: true }));
     const all = [...byKey([...existing, ...inKafka.values()]).values()];
-    const zookeeper = currentOffsetsIn(nodes, this.#options.cluster);
-    const inZookeeper = await zookeeper.read(all);
+    const zookeeper = currentOffsetsIn(nodes, cluster);
+    const inZookeeper = await zookeeper.read(all, signal);
+    const deleted = new Set(without(all, existing).map(keyOf));
     return all.flatMap(({ topic, partition }) => {
       const key = keyOf({ topic, partition });
-      const [there = null, stored] = [inZookeeper.get(key), inKafka.get(key)];
+      const [found = null, stored] = [inZookeeper.get(key), inKafka.get(key)];
+      // No broker confirms the id of a deleted topic, so its leftovers in Kafka must not hold up the copy.
+      const there = found instanceof NotKnownYet && deleted.has(key) ? null : found;
+      if (there instanceof NotKnownYet) throw there;
       if (ConnectorError.is(there)) throw blocked(`${there.message}. Correct or delete that node`);
       if (there === null && stored === undefined) return [];
       const here = stored === undefined || stored.offset < 0 ? null : positionIn(stored);
@@ -205,10 +219,8 @@ export class OffsetCopies {
 
   async #writeToZookeeper(positions: readonly CommittedPosition[]): Promise<void> {
     const { session, paths } = this.#options.nodes;
-    const topics = new Set(
-      positions.flatMap(({ topic, nextOffset }) => (nextOffset === NO_OFFSET ? [] : topic)),
-    );
-    await inParallel(topics, (topic) =>
+    const written = positions.filter(({ nextOffset }) => nextOffset !== NO_OFFSET);
+    await inParallel(new Set(written.map(({ topic }) => topic)), (topic) =>
       session.createWithParents(paths.offsetsOf(topic), null, 'persistent'),
     );
     await inParallel(positions, async ({ topic, partition, nextOffset }) => {
@@ -217,6 +229,7 @@ export class OffsetCopies {
       else if ((await session.write(path, encodeOffset(nextOffset))) === 'absent')
         await session.create(path, encodeOffset(nextOffset), 'persistent');
     });
+    await this.#topicIds.store(written);
   }
 
   /**
@@ -256,15 +269,12 @@ export class OffsetCopies {
  * Returns a store for the group's offsets in ZooKeeper. It ignores offsets that were committed before their topic was
  * recreated.
  */
-export function currentOffsetsIn(
-  { session, paths }: MigrationNodes,
-  cluster?: Cluster,
-): ZookeeperOffsetStore {
-  return new ZookeeperOffsetStore(session, paths, {
-    onRecreated: () => undefined,
-    onDoubt: () => undefined,
-    idOf: (topic) => cluster?.metadata.topic(topic).identity.confirmedId ?? null,
-  });
+export function currentOffsetsIn(nodes: MigrationNodes, cluster: Cluster): ZookeeperOffsetStore {
+  return new ZookeeperOffsetStore(nodes.session, nodes.paths, topicIdsIn(nodes, cluster));
+}
+
+export function topicIdsIn({ session, paths }: MigrationNodes, cluster: Cluster): StoredTopicIds {
+  return new StoredTopicIds(session, paths, topicIdsAt(cluster));
 }
 
 function positionIn({ offset, leaderEpoch }: StoredPartition): StoredPosition {

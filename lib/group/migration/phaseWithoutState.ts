@@ -1,3 +1,4 @@
+import type { Cluster } from '../../cluster/Cluster';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import { keyOf } from '../../common/partitionNames';
@@ -72,7 +73,7 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
     if (isInZookeeper || !(hasMembers || (described.isManaged && offsets.length > 0))) return 'zookeeper';
   } else if (mark === 'finished' || isRightPlace) {
     if (hasMembers || isFinishing || !isInZookeeper) return 'finished';
-    const isAhead = (await aheadInZookeeper(nodes, offsets)).length > 0;
+    const isAhead = (await aheadInZookeeper(nodes, cluster, offsets)).length > 0;
     if (!isAhead && !(await nodes.hasOldMembers())) return 'finished';
     const other = isAhead
       ? 'To continue from the offsets in ZooKeeper instead, run "delete-group ' +
@@ -92,10 +93,12 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
 /** Returns the partitions whose offset in ZooKeeper is higher than their offset in Kafka. */
 export async function aheadInZookeeper(
   nodes: MigrationNodes,
+  cluster: Cluster,
   inKafka: readonly (TopicPartition & { readonly offset: number })[],
 ): Promise<TopicPartition[]> {
   const partitions = await partitionsBelow(nodes.session, nodes.paths.offsets);
-  const stored = await currentOffsetsIn(nodes).read(partitions);
+  // `migrate status` gets here too, and must not change anything.
+  const stored = await currentOffsetsIn(nodes, cluster).peek(partitions);
   const offsets = new Map(inKafka.map((at) => [keyOf(at), at.offset]));
   return partitions.filter((at) => {
     const position = stored.get(keyOf(at));

@@ -1,7 +1,6 @@
 import type { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
-import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
-import { GroupPaths } from '../../../lib/zookeeper/paths';
+import { paths, zookeeperStore } from '../offsets/support/zookeeperStore';
 import type { FakeSession } from '../zookeeper/support/FakeSession';
 import { FakeNetwork, NEVER } from './support/FakeNetwork';
 import {
@@ -46,8 +45,7 @@ async function storedAfterCommit(
   identity: TopicIdentity,
 ): Promise<string | undefined> {
   await settled(cluster.confirmTopics(new Map([['t', identity]])));
-  const paths = new GroupPaths('g');
-  const store = new ZookeeperOffsetStore(zookeeper.session, paths);
+  const { store } = zookeeperStore(zookeeper);
   await settled(store.write([{ ...T0, nextOffset: 21, identity }]));
   return zookeeper.nodes.get(paths.offset('t', 0))?.data.toString();
 }

@@ -1,24 +1,23 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
-import { GroupPaths } from '../../../lib/zookeeper/paths';
+import type { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { FakeSession } from '../zookeeper/support/FakeSession';
 import { withoutEpoch } from './support/MemoryOffsetStore';
+import { signal, zookeeperStore } from './support/zookeeperStore';
 
 /* Defects of kafka-node's offset requests, which are not used. The store must not have them either. */
 
-const paths = new GroupPaths('g');
 const at = { topic: 't', partition: 0 };
 
 function make(): { fake: FakeSession; store: ZookeeperOffsetStore } {
   const fake = new FakeSession();
-  return { fake, store: new ZookeeperOffsetStore(fake.session, paths) };
+  return { fake, ...zookeeperStore(fake) };
 }
 
 describe('a stored position', () => {
   it('of 0 is not mistaken for a missing one', async () => {
     const { store } = make();
     await store.write([{ ...at, nextOffset: 0 }]);
-    expect(await store.read([at])).toEqual(new Map([['t/0', withoutEpoch(0)]]));
+    expect(await store.read([at], signal)).toEqual(new Map([['t/0', withoutEpoch(0)]]));
   });
 
   it('that cannot be read is an error, not a missing one', async () => {
@@ -28,12 +27,12 @@ describe('a stored position', () => {
     fake.before = (request) => {
       if (request.startsWith('read')) throw refusal;
     };
-    await expect(store.read([at])).rejects.toBe(refusal);
+    await expect(store.read([at], signal)).rejects.toBe(refusal);
   });
 });
 
 it('reading no positions sends no request', async () => {
   const { fake, store } = make();
-  expect(await store.read([])).toEqual(new Map());
+  expect(await store.read([], signal)).toEqual(new Map());
   expect(fake.asked).toEqual([]);
 });

@@ -1,17 +1,16 @@
 import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../lib/common/errors';
-import { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
-import { GroupPaths } from '../../../lib/zookeeper/paths';
+import type { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { FakeSession } from '../zookeeper/support/FakeSession';
 import { withoutEpoch } from './support/MemoryOffsetStore';
+import { paths, signal, zookeeperStore } from './support/zookeeperStore';
 
-const paths = new GroupPaths('g');
 const at = { topic: 't', partition: 0 };
 const path = paths.offset('t', 0);
 
 function make(): { fake: FakeSession; store: ZookeeperOffsetStore } {
   const fake = new FakeSession();
-  return { fake, store: new ZookeeperOffsetStore(fake.session, paths) };
+  return { fake, ...zookeeperStore(fake) };
 }
 
 it('writes the position as a decimal number, and creates a missing node', async () => {
@@ -67,7 +66,7 @@ it('stores nothing for a topic that was recreated while the check of the ownersh
     if (isRecreated) identity.report('replaced');
     return Promise.resolve();
   };
-  const store = new ZookeeperOffsetStore(fake.session, paths, undefined, assertOwned);
+  const { store } = zookeeperStore(fake, { assertOwned });
   const errors = await store.write([{ ...at, nextOffset: 17, identity }], { confirmTopics });
   expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
 });
@@ -103,7 +102,10 @@ it('reads positions, null for a missing node or a negative number, and an error 
   const { fake, store } = make();
   const texts = ['5', '-1', 'five'];
   for (const [partition, text] of texts.entries()) fake.put(paths.offset('t', partition), text, '0x0');
-  const read = await store.read([0, 1, 2, 3].map((partition) => ({ topic: 't', partition })));
+  const read = await store.read(
+    [0, 1, 2, 3].map((partition) => ({ topic: 't', partition })),
+    signal,
+  );
   expect(read.get('t/0')).toEqual(withoutEpoch(5));
   expect(read.get('t/1')).toBeNull();
   expect(read.get('t/2')).toMatchObject({ code: 'OFFSET_INVALID' });
@@ -128,11 +130,13 @@ describe('an offset of a topic', () => {
       else fake.put(node, '5', '0x0');
     }
     const reports: string[] = [];
-    const store = new ZookeeperOffsetStore(fake.session, paths, {
-      onRecreated: (topic) => reports.push(`${topic} recreated`),
-      onDoubt: (topic) => reports.push(`${topic} doubted`),
+    const { store } = zookeeperStore(fake, {
+      outdated: {
+        onRecreated: (topic) => reports.push(`${topic} recreated`),
+        onDoubt: (topic) => reports.push(`${topic} doubted`),
+      },
     });
-    const read = await store.read([at, { ...at, partition: 1 }]);
+    const read = await store.read([at, { ...at, partition: 1 }], signal);
     return { positions: [read.get('t/0'), read.get('t/1')], reports };
   }
 
@@ -155,60 +159,5 @@ describe('an offset of a topic', () => {
     ['all topics are newer than it', 'offset parent topic other -other'],
   ])('that may have been copied is used with a warning, if %s', async (_, history) => {
     expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: ['t doubted'] });
-  });
-});
-
-describe('a topic that has a new id in KRaft mode', () => {
-  const [T1, MARK] = [{ ...at, partition: 1 }, paths.offsetsOf('t')];
-
-  function withOldOffsets(): { fake: FakeSession; newStore: () => ZookeeperOffsetStore } {
-    const fake = new FakeSession();
-    for (const node of [MARK, path, paths.offset('t', 1)]) fake.put(node, node === MARK ? '' : '5', '0x0');
-    const outdated = { onRecreated: () => undefined, onDoubt: () => undefined };
-    return { fake, newStore: () => new ZookeeperOffsetStore(fake.session, paths, outdated) };
-  }
-
-  async function positionsIn(store: ZookeeperOffsetStore): Promise<unknown[]> {
-    const read = await store.read([at, T1]);
-    return [read.get('t/0'), read.get('t/1')];
-  }
-
-  it('keeps, for all members, only the offsets written after the first member noticed the new id', async () => {
-    const { fake, newStore } = withOldOffsets();
-    const [first, late, unaware] = [newStore(), newStore(), newStore()];
-    first.topicRecreated('t', 'B');
-    await first.write([{ ...T1, nextOffset: 2 }]);
-    late.topicRecreated('t', 'B');
-    for (const store of [first, late, unaware])
-      expect(await positionsIn(store)).toEqual([null, withoutEpoch(2)]);
-    expect(fake.nodes.get(MARK)?.data.toString()).toBe('{"topic_id":"B"}');
-    late.topicRecreated('t', 'C');
-    expect(await positionsIn(late)).toEqual([null, null]);
-  });
-
-  it('is not marked as recreated while brokers are registered in ZooKeeper', async () => {
-    const { fake, newStore } = withOldOffsets();
-    for (const node of ['/brokers/ids', '/brokers/ids/1']) fake.put(node, '', '0x0');
-    const store = newStore();
-    store.topicRecreated('t', 'B');
-    expect(await positionsIn(store)).toEqual([withoutEpoch(5), withoutEpoch(5)]);
-  });
-
-  it('makes offset reads fail until the new id can be recorded', async () => {
-    const { fake, newStore } = withOldOffsets();
-    const store = newStore();
-    fake.before = (request) => {
-      if (request === `write ${MARK}`) throw new ConnectorError('NO_AUTH', 'no');
-    };
-    store.topicRecreated('t', 'B');
-    await expect(positionsIn(store)).rejects.toMatchObject({ code: 'NO_AUTH' });
-    fake.before = () => undefined;
-    expect(await positionsIn(store)).toEqual([null, null]);
-  });
-
-  it('is not inferred from unrelated data in the parent node of the offsets', async () => {
-    const { fake, newStore } = withOldOffsets();
-    fake.put(MARK, 'a note of some tool', '0x0');
-    expect(await positionsIn(newStore())).toEqual([withoutEpoch(5), withoutEpoch(5)]);
   });
 });

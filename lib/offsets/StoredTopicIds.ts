@@ -1,0 +1,160 @@
+import { decodeId } from '../cluster/topicRegistration';
+import { ConnectorError } from '../common/errors';
+import { inParallel } from '../common/inParallel';
+import type { TopicPartition } from '../common/types';
+import { BROKER_IDS_PATH, type GroupPaths } from '../zookeeper/paths';
+import type { Znode, ZookeeperSession } from '../zookeeper/ZookeeperSession';
+import type { NotKnownYet } from './OffsetStore';
+import type { BrokerTopicIds } from './topicIdsAt';
+
+/** The zxid at which a topic was marked as recreated, or null if it never was. Older offsets are outdated. */
+export type Mark = bigint | null;
+
+/**
+ * Records which topic a group's offsets in ZooKeeper belong to. Brokers in KRaft mode create no topic znodes, so nothing
+ * else in ZooKeeper would show that a topic was deleted and recreated.
+ *
+ * The znode `/consumers/[group]/offsets/[topic]` is empty, or holds a JSON object with one or both of these fields:
+ *
+ * - `id` is the id of the topic that the offsets belong to. If the brokers report another one, the topic was recreated.
+ * - `topic_id` marks a recreation: all offsets that were written before this znode are outdated. Its value is never
+ *   compared with the brokers' id, because release 1 leaves it unchanged if the topic is recreated again while the group
+ *   is stopped.
+ */
+export class StoredTopicIds {
+  readonly #session: ZookeeperSession;
+  readonly #paths: GroupPaths;
+  readonly #brokers: BrokerTopicIds;
+  /** The new ids of the recreated topics that still have to be marked, by topic name. */
+  readonly #unmarked = new Map<string, string>();
+  /** The topics for which `store` has nothing left to do. */
+  readonly #stored = new Set<string>();
+
+  constructor(session: ZookeeperSession, paths: GroupPaths, brokers: BrokerTopicIds) {
+    this.#session = session;
+    this.#paths = paths;
+    this.#brokers = brokers;
+  }
+
+  /**
+   * Marks the topic as recreated if the brokers report another id than the stored one, and returns its mark. Call this
+   * before using the topic's offsets. Also call it before writing any, because a later mark would invalidate them.
+   */
+  async check(topic: string, signal: AbortSignal): Promise<Mark | NotKnownYet> {
+    await this.finishMarking(topic);
+    const node = await this.#read(topic);
+    const stored = idIn(node);
+    if (stored === null || stored === this.#brokers.cached(topic)) return markIn(node);
+    // The cached id may be the outdated one, if another member has noticed a recreation first.
+    const id = await this.#brokers.confirmed(topic, signal);
+    if (ConnectorError.is(id)) return id;
+    if (id !== null && id !== stored) await this.#mark(topic, id);
+    return this.markOf(topic);
+  }
+
+  /** Calls `check` for the topics of these partitions, and returns the results by topic name. */
+  async checkAll(
+    partitions: readonly TopicPartition[],
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, Mark | NotKnownYet>> {
+    return new Map(
+      await inParallel(
+        topicsOf(partitions),
+        async (topic) => [topic, await this.check(topic, signal)] as const,
+      ),
+    );
+  }
+
+  /** Returns the topic's mark, without checking its id. */
+  async markOf(topic: string): Promise<Mark> {
+    return markIn(await this.#read(topic));
+  }
+
+  /** Returns true if the latest metadata has another id for the topic than the stored one. Writes nothing. */
+  async hasOtherId(topic: string): Promise<boolean> {
+    const id = this.#brokers.cached(topic);
+    return id !== null && (idIn(await this.#read(topic)) ?? id) !== id;
+  }
+
+  /**
+   * Stores the ids of the topics for which offsets have just been written. It does not reject if ZooKeeper fails, because
+   * these offsets are stored all the same.
+   */
+  async store(written: readonly TopicPartition[]): Promise<void> {
+    await inParallel(topicsOf(written), async (topic) => {
+      const id = this.#brokers.cached(topic);
+      if (id === null || this.#stored.has(topic)) return;
+      try {
+        const [node, hasBrokers] = await Promise.all([this.#read(topic), this.#hasRegisteredBrokers()]);
+        if (node === null || hasBrokers) return;
+        // Only an empty znode may be written. Writing a mark again would invalidate the offsets below it.
+        if (node.data.length === 0) await this.#replace(topic, node, { id });
+      } catch (error) {
+        if (!ConnectorError.is(error)) throw error;
+        if (error.retriable) return;
+      }
+      this.#stored.add(topic);
+    });
+  }
+
+  /** Marks a topic as recreated in the background. If that fails, `finishMarking` tries again and reports the error. */
+  recreated(topic: string, id: string): void {
+    this.#unmarked.set(topic, id);
+    this.finishMarking(topic).catch(() => undefined);
+  }
+
+  /** Resolves once the recreation that was last passed to `recreated`, if any, is marked. */
+  async finishMarking(topic: string): Promise<void> {
+    const id = this.#unmarked.get(topic);
+    if (id === undefined) return;
+    await this.#mark(topic, id);
+    if (this.#unmarked.get(topic) === id) this.#unmarked.delete(topic);
+  }
+
+  /**
+   * Only the first member that notices a recreation writes the mark. A second write would invalidate offsets that
+   * already belong to the new topic.
+   */
+  async #mark(topic: string, id: string): Promise<void> {
+    const [node, hasBrokers] = await Promise.all([this.#read(topic), this.#hasRegisteredBrokers()]);
+    if (node === null || hasBrokers || decodeId(node.data, 'topic_id') === id) return;
+    const outcome = await this.#replace(topic, node, { topic_id: id, id });
+    // If the znode has changed since it was read, another member has written the mark. But an empty znode may only have
+    // received an `id`.
+    if (outcome === 'changed' && node.data.length === 0) await this.#mark(topic, id);
+  }
+
+  #read(topic: string): Promise<Znode | null> {
+    return this.#session.read(this.#paths.offsetsOf(topic));
+  }
+
+  #replace(
+    topic: string,
+    { version }: Znode,
+    fields: { readonly topic_id?: string; readonly id: string },
+  ): ReturnType<ZookeeperSession['replace']> {
+    return this.#session.replace(this.#paths.offsetsOf(topic), Buffer.from(JSON.stringify(fields)), version);
+  }
+
+  /** While brokers register in ZooKeeper, a topic can get a new id without being recreated (KAFKA-14190). */
+  async #hasRegisteredBrokers(): Promise<boolean> {
+    return ((await this.#session.children(BROKER_IDS_PATH)) ?? []).length > 0;
+  }
+}
+
+/** Returns true if an offset's znode was last written before its topic was marked as recreated. */
+export function isOutdated({ updatedBy }: Pick<Znode, 'updatedBy'>, mark: Mark): boolean {
+  return mark !== null && updatedBy < mark;
+}
+
+function idIn(node: Znode | null): string | null {
+  return node && decodeId(node.data, 'id');
+}
+
+function markIn(node: Znode | null): Mark {
+  return node !== null && decodeId(node.data, 'topic_id') !== null ? node.updatedBy : null;
+}
+
+function topicsOf(partitions: readonly TopicPartition[]): Set<string> {
+  return new Set(partitions.map(({ topic }) => topic));
+}
