@@ -20,6 +20,11 @@ import { BOTH_STRATEGIES, COOPERATIVE } from '../support/coordinatorOptions';
 const ILLEGAL_GENERATION = 22;
 const UNKNOWN_MEMBER_ID = 25;
 
+const SHORT_SESSIONS = { 'group.min.session.timeout.ms': '1000' };
+
+/** The settings of a cooperative member whose lease ends if a rebalance takes a little longer than `ms`. */
+const leaseOf = (ms: number) => ({ ...COOPERATIVE, 'session.timeout.ms': ms, 'max.poll.interval.ms': ms });
+
 describe('a static member that restarts', () => {
   /** Neither the end of a session nor the leader's regular check starts a rebalance. */
   const asStatic = (id: string) => ({
@@ -64,26 +69,26 @@ describe('a static member that restarts', () => {
 
 describe('a static member that is gone', () => {
   it('costs the cooperative members one rebalance, even if that outlasts their leases', async () => {
-    await using cluster = await startCluster({ kafka: '3.9' });
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties: SHORT_SESSIONS });
     await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 6 } });
-    const properties = { ...COOPERATIVE, 'max.poll.interval.ms': 2_000, 'session.timeout.ms': 300_000 };
-    const member = await group.join({ properties });
-    await group.leave(await group.join({ properties: { ...properties, 'group.instance.id': 'gone' } }));
-    await waitFor(() => member.owned.length === 3, { description: 'its share' });
+    const member = await group.join({ properties: leaseOf(2_000) });
+    const gone = await group.join({ properties: { ...leaseOf(6_000), 'group.instance.id': 'gone' } });
+    await group.settle(member, gone);
+    await group.leave(gone);
     const generation = generationOf(group);
     let isLost = false;
     member.connector.on('partitions:lost', () => (isLost = true));
 
-    // The brokers wait for the static member until the rebalance timeout.
+    // The brokers wait for the static member until its session ends.
     await member.connector.addMessageStreams({ b: 1 });
-    expect([isLost, member.owned.length, generationOf(group)]).toEqual([true, 3, generation + 1]);
+    expect([isLost, member.owned.length, generationOf(group)]).toEqual([true, 6, generation + 1]);
   });
 });
 
 it('a cooperative member whose lease ends between JoinGroup and SyncGroup accepts that assignment', async () => {
-  await using cluster = await startCluster({ kafka: '3.9', taps: true });
+  await using cluster = await startCluster({ kafka: '3.9', brokerProperties: SHORT_SESSIONS, taps: true });
   await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 2 } });
-  const member = await group.join({ properties: { ...COOPERATIVE, 'max.poll.interval.ms': 2_000 } });
+  const member = await group.join({ properties: leaseOf(2_000) });
   const generation = generationOf(group);
   const response = cluster.taps.of(1).hold('SyncGroup');
   member.connector.on('partitions:lost', () => response.release());
@@ -92,9 +97,9 @@ it('a cooperative member whose lease ends between JoinGroup and SyncGroup accept
 });
 
 it('does not lose that assignment while it waits for its first heartbeat', async () => {
-  await using cluster = await startCluster({ kafka: '3.9', taps: true });
+  await using cluster = await startCluster({ kafka: '3.9', brokerProperties: SHORT_SESSIONS, taps: true });
   await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { a: 2 } });
-  const member = await group.join({ properties: { ...COOPERATIVE, 'max.poll.interval.ms': 4_000 } });
+  const member = await group.join({ properties: leaseOf(4_000) });
   const generation = generationOf(group);
   const tap = cluster.taps.of(1);
   const [join, sync] = [tap.hold('JoinGroup'), tap.hold('SyncGroup')];

@@ -407,8 +407,8 @@ export class ClassicDriver extends CoordinatorDriver {
    */
   async #readReports(topics: readonly string[]): Promise<boolean> {
     if (this.#reports.report(topics).length === 0) return true;
-    const { config, signal } = this.context;
-    const group = (await this.session.describe(new Deadline(config['session.timeout.ms'], signal)))?.response;
+    const deadline = new Deadline(this.session.timeoutMs, this.context.signal);
+    const group = (await this.session.describe(deadline))?.response;
     if (group === undefined) return true;
     // A group that is not stable is normally rebalancing, so return false to make this member join again. The exception
     // is `Dead`: DescribeGroups reports that state for a live group that has been converted to KIP-848.

@@ -33,11 +33,6 @@ const LAST_HEARTBEAT_MS = 1_000;
 /** The backoff after a heartbeat that got no response. */
 const HEARTBEAT_RETRY_MS = 500;
 /**
- * The minimum number of heartbeats per rebalance timeout. With fewer, the member could miss a whole rebalance between
- * two heartbeats, and lose its partitions.
- */
-const MIN_HEARTBEATS = 3;
-/**
  * The initial heartbeat interval while this member expects the second round of a cooperative rebalance.
  *
  * The interval is short because members learn of that round from heartbeat responses. Until all of them have learned of
@@ -164,8 +159,14 @@ export class GroupSession implements CommittingMember {
     return this.#report.state;
   }
 
+  /** The session timeout that applies now. It can be shorter than the default of `session.timeout.ms`. */
   get timeoutMs(): number {
-    return this.#requests.sessionTimeoutMs;
+    return this.#requests.sessionTimeout.ms;
+  }
+
+  /** The session timeout to send in the next JoinGroup. */
+  get requestedTimeoutMs(): number {
+    return this.#requests.sessionTimeout.requestedMs;
   }
 
   get generation(): GenerationIdentity | null {
@@ -256,17 +257,15 @@ export class GroupSession implements CommittingMember {
     if (generation === null) return;
     generation.phase = 'stable';
     generation.isOwner = true;
-    const { config } = this.#context;
-    const fullMs = Math.min(this.timeoutMs, classicRebalanceTimeoutOf(config));
+    const halfMs = this.timeoutMs / 2;
     // SyncGroup renews the session, but we count the timeout from when the request was sent. If the group leader was
     // slow, little of that time is left. With less than half left, send a heartbeat now to renew the session again.
     //
     // If the lease (our own timer for the session) is not running, do not start it with so little time left. It could
     // run out before the heartbeat is answered, and the member would rejoin for no reason.
-    if (this.lease.isValid || performance.now() - sentAt.ms < fullMs / 2) this.#extendLease(sentAt, true);
+    if (this.lease.isValid || performance.now() - sentAt.ms < halfMs) this.#extendLease(sentAt, true);
     else this.#recordSettled(sentAt);
-    if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < fullMs / 2)
-      await this.#heartbeat();
+    if (!this.lease.isValid || this.lease.validUntilMs - performance.now() < halfMs) await this.#heartbeat();
     if (this.#generation === generation) this.#connected();
   }
 
@@ -367,11 +366,7 @@ export class GroupSession implements CommittingMember {
   /** Sends heartbeats until the generation ends, even after failures. */
   async #beat(generation: Generation): Promise<void> {
     const { signal } = generation.ending;
-    const { config } = this.#context;
-    const intervalMs = Math.min(
-      config['heartbeat.interval.ms'],
-      classicRebalanceTimeoutOf(config) / MIN_HEARTBEATS,
-    );
+    const intervalMs = this.#context.config['heartbeat.interval.ms'];
     const enteredMs = performance.now();
     let pauseMs = intervalMs;
     for (;;) {
@@ -487,9 +482,11 @@ export class GroupSession implements CommittingMember {
     if (isSettled) this.#recordSettled(sentAt);
     const validMs = Math.min(sessionMs, this.#settledAt.ms + rebalanceMs - sentAt.ms);
     // A very late response can yield an end time that has already passed, or that is earlier than the lease's current
-    // end. Leave the lease unchanged in both cases.
-    const untilMs = sentAt.ms + validMs;
-    if (untilMs > performance.now() && untilMs >= this.lease.validUntilMs) this.lease.extend(sentAt, validMs);
+    // end. Leave the lease unchanged in both cases, unless its end stems from a longer session timeout than this one.
+    const [nowMs, untilMs] = [performance.now(), sentAt.ms + validMs];
+    const isTooLong = this.lease.validUntilMs > nowMs + sessionMs;
+    if (untilMs > nowMs && (untilMs >= this.lease.validUntilMs || isTooLong))
+      this.lease.extend(sentAt, validMs);
   }
 
   /**
@@ -528,16 +525,8 @@ export class GroupSession implements CommittingMember {
   }
 
   #leaseIsOver(): void {
-    const { config } = this.#context;
-    const sessionMs = this.timeoutMs;
-    const isSessionShorter =
-      !this.#requests.supportsRebalanceTimeout || sessionMs <= classicRebalanceTimeoutOf(config);
-    const setting = isSessionShorter ? 'session.timeout.ms' : 'max.poll.interval.ms';
     const syncing = this.#generation?.phase === 'syncing' ? this.#generation : null;
-    this.#lose(
-      whyExpired(this.lease, setting, isSessionShorter ? sessionMs : config[setting]),
-      syncing !== null,
-    );
+    this.#lose(whyExpired(this.lease, 'session.timeout.ms', this.timeoutMs), syncing !== null);
     // The session timed out while this member was waiting for its SyncGroup response. Its old partitions are lost, but
     // it may still belong to the generation that it has just joined. So enter that generation again, to restart the
     // heartbeats. If the coordinator has in fact removed the member, the SyncGroup response will say so.

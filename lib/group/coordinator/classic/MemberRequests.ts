@@ -25,6 +25,7 @@ import { errorName } from '../../../kafka/protocol/errorNames';
 import { JOIN_GROUP } from '../../../kafka/protocol/groupRequests';
 import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import { AbandonedJoins } from './AbandonedJoins';
+import { ClassicSessionTimeout, OLD_MAX_SESSION_MS } from './ClassicSessionTimeout';
 import { reactionTo, type MemberRequest, type Outcome, type Reaction } from './reactions';
 
 const BACKOFF = { firstMs: 50, maxMs: 1_000 };
@@ -39,10 +40,7 @@ const HELD_BACK_IN: Readonly<Partial<Record<MemberRequest, readonly string[]>>> 
   JoinGroup: ['PreparingRebalance'],
   SyncGroup: ['CompletingRebalance', 'AwaitingSync'],
 };
-/** The default maximum session timeout of Kafka 0.9. `MARGIN_MS` is added to it for network latency. */
-const MAX_SESSION_OF_09_MS = 30_000;
-/** Used if the brokers refuse the default of `session.timeout.ms`. */
-const SHORT_SESSION_MS = 10_000;
+/** An allowance for network latency. */
 const MARGIN_MS = 5_000;
 
 export interface MemberResponse<R> extends CoordinatorResponse<R> {
@@ -63,6 +61,7 @@ export interface MemberRequestsOptions {
 
 /** Sends a classic member's requests to its coordinator, and retries them after temporary errors or lost responses. */
 export class MemberRequests {
+  readonly sessionTimeout: ClassicSessionTimeout;
   readonly #context: Context;
   readonly #options: MemberRequestsOptions;
   readonly #main: GroupCoordinator;
@@ -72,7 +71,6 @@ export class MemberRequests {
    */
   readonly #urgent: GroupCoordinator;
   readonly #abandoned = new AbandonedJoins();
-  #isDefaultRefused = false;
 
   constructor(context: Context, options: MemberRequestsOptions) {
     const { config } = context;
@@ -81,6 +79,7 @@ export class MemberRequests {
     this.#options = options;
     this.#main = coordinator();
     this.#urgent = isCooperative(config) ? coordinator() : this.#main;
+    this.sessionTimeout = new ClassicSessionTimeout(context, () => !this.supportsRebalanceTimeout);
   }
 
   /** True if the coordinator supports `group.instance.id` (Kafka 2.3 and later). */
@@ -161,26 +160,6 @@ export class MemberRequests {
     this.#urgent.close();
   }
 
-  /** Brokers before Kafka 0.10.1 would refuse the default of `session.timeout.ms`. */
-  get sessionTimeoutMs(): number {
-    const { config } = this.#context;
-    if (this.#isDefaultRefused) return SHORT_SESSION_MS;
-    const isTooLong = !this.supportsRebalanceTimeout && !config.given.has('session.timeout.ms');
-    return isTooLong ? MAX_SESSION_OF_09_MS : config['session.timeout.ms'];
-  }
-
-  /** Returns false if there is no shorter session to try. */
-  #shortenSession(): boolean {
-    const { config, logger } = this.#context;
-    const isFixed =
-      config.given.has('session.timeout.ms') || config['heartbeat.interval.ms'] >= SHORT_SESSION_MS;
-    if (isFixed || this.#isDefaultRefused) return false;
-    logger.info(
-      `the brokers refuse a session timeout of ${this.sessionTimeoutMs} ms, so ${SHORT_SESSION_MS} ms is tried`,
-    );
-    return (this.#isDefaultRefused = true);
-  }
-
   get #joinVersion(): number {
     return this.#main.versions?.of(JOIN_GROUP) ?? 0;
   }
@@ -202,7 +181,7 @@ export class MemberRequests {
       ? this.#sendHeldBack(turn, name, checked, deadline)
       : turn.send(checked, deadline));
     if (isFirstJoin) this.#abandoned.responded();
-    if (result.response.errorCode === INVALID_SESSION_TIMEOUT && this.#shortenSession())
+    if (name === 'JoinGroup' && this.sessionTimeout.joinAnswered(result.response.errorCode))
       return { ...result, reaction: 'retry' };
     const reaction = reactionTo(name, result.response.errorCode);
     const isOwnJoin = reaction === 'stop' && this.#abandoned.takeOne();
@@ -231,7 +210,7 @@ export class MemberRequests {
         watching.abort();
         watching = new AbortController();
         const intervalMs = hasId
-          ? Math.min(this.sessionTimeoutMs, limitMs)
+          ? Math.min(this.sessionTimeout.ms, limitMs)
           : this.#firstJoinLostAfterMs(versions);
         void this.#watch(states, { intervalMs, signal: watching.signal, onLost: () => lost.abort() });
         return request(versions);
@@ -304,7 +283,7 @@ export class MemberRequests {
    */
   #firstJoinLostAfterMs({ legacy }: BrokerVersions): number {
     if (legacy !== '0.9') return MAX_INT;
-    return Math.max(this.sessionTimeoutMs, MAX_SESSION_OF_09_MS) + MARGIN_MS;
+    return Math.max(this.sessionTimeout.requestedMs, OLD_MAX_SESSION_MS) + MARGIN_MS;
   }
 }
 

@@ -102,7 +102,7 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
         () =>
           joinGroupRequest({
             ...session.identity,
-            sessionTimeoutMs: session.timeoutMs,
+            sessionTimeoutMs: session.requestedTimeoutMs,
             rebalanceTimeoutMs,
             protocols: protocols(),
           }),

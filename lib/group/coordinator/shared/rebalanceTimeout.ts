@@ -10,10 +10,12 @@ export function rebalanceTimeoutOf(config: ResolvedConfig): number {
 }
 
 /**
- * Returns the rebalance timeout of the classic protocol. It outlasts the session, because a rebalance that ends first
- * renews the session of a static member that has stopped, and so can be followed by endless others.
+ * Returns the rebalance timeout of the classic protocol, which outlasts the session. The end of a rebalance renews the
+ * session of a static member, even of one that has stopped. If that member still claims partitions that a cooperative
+ * leader wants to move, the next rebalance follows at once, and the member would never expire.
  */
 export function classicRebalanceTimeoutOf(config: ResolvedConfig): number {
+  // The margin covers a member whose last heartbeat arrived after the rebalance had begun.
   const outlastingMs = config['session.timeout.ms'] + 2 * config['heartbeat.interval.ms'];
   return Math.max(rebalanceTimeoutOf(config), Math.min(outlastingMs, MAX_INT));
 }
