@@ -1,7 +1,8 @@
 import type { StreamOptions } from './common/types';
+import type { ResolvedConfig } from './config/configTable';
 import type { Context } from './config/Context';
 import type { Consumption } from './consumption/Consumption';
-import { givesWay, SHORT_LIMIT, SHORT_MS } from './consumption/DrainTimeout';
+import { shortestDrain } from './consumption/DrainTimeout';
 import { threadId } from './group/consumerId';
 import type { OwnSubscription } from './group/OwnSubscription';
 import { selectedPartitions } from './group/standalone/selectedPartitions';
@@ -13,6 +14,12 @@ import { WorkFailures } from './stream/forEach/WorkFailures';
 import { MessageStream, type MessageStreamSettings } from './stream/MessageStream';
 import { assertStreamOptions, warnOfUndefinedDecoders } from './stream/streamOptions';
 import type { TopicFilter } from './topicFilter/TopicFilter';
+
+/**
+ * The share of the session timeout for which a batch may block the event loop, so that no heartbeats are sent. It is
+ * well below what costs the session (see "Lost session" in docs/reference/delivery.md), to leave a safety margin.
+ */
+const DANGEROUS_SHARE = { zookeeper: 1 / 8, coordinator: 1 / 3 };
 
 /** What the streams need from their connector. */
 interface StreamOwner {
@@ -41,15 +48,7 @@ export class StreamFactory {
     this.workFailures = new WorkFailures(context.logger);
     this.#context = context;
     this.#owner = owner;
-    const times = batchTimesOf(context);
-    this.#batchLimits = times && new BatchLimits(times, context.logger);
-    context.events.on('session:lost', () => this.#batchLimits?.sessionLost());
-    // The servers may grant a shorter session than is configured.
-    context.events.on('session:connected', ({ timeoutMs }) => {
-      if (times === null) return;
-      const share = context.config['group.membership'] === 'coordinator' ? 3 : 8;
-      Object.assign(times, { dangerousMs: Math.min(times.dangerousMs, timeoutMs / share) });
-    });
+    this.#batchLimits = batchLimitsOf(context);
   }
 
   forTopics<K, V>(
@@ -116,19 +115,28 @@ export class StreamFactory {
   }
 }
 
-/** Returns the time limits that batches must fit, or null if the connector is not a member of a group. */
-function batchTimesOf({ config }: Context): BatchTimes | null {
+/** Returns batch limits that follow the member's sessions, or null if the connector is not a member of a group. */
+function batchLimitsOf({ config, events, logger }: Context): BatchLimits | null {
   const membership = config['group.membership'];
   if (membership === 'none') return null;
-  // The member sends no heartbeats while the event loop is blocked. These times are well below what costs the session
-  // (see "Lost session" in docs/reference/delivery.md), to leave a safety margin.
-  const zookeeper = config['zookeeper.session.timeout.ms'] / 8;
-  const coordinator = config['session.timeout.ms'] / 3;
-  const drainMs = givesWay(config) ? SHORT_MS : config['rebalance.drain.timeout.ms'];
+  const zookeeper = config['zookeeper.session.timeout.ms'] * DANGEROUS_SHARE.zookeeper;
+  const coordinator = config['session.timeout.ms'] * DANGEROUS_SHARE.coordinator;
+  const dangerousMs = { zookeeper, coordinator, migrating: Math.min(zookeeper, coordinator) }[membership];
+  const limits = new BatchLimits({ dangerousMs, ...waitTimesOf(config) }, logger);
+  // A server may grant a shorter session than is configured. The event does not say which kind of session a migrating
+  // member has got, so the smaller share applies to both.
+  const share = membership === 'coordinator' ? DANGEROUS_SHARE.coordinator : DANGEROUS_SHARE.zookeeper;
+  events.on('session:connected', ({ timeoutMs }) => limits.sessionStarted(timeoutMs * share));
+  events.on('session:lost', () => limits.sessionLost());
+  return limits;
+}
+
+/** Returns how long the group waits for a batch. */
+function waitTimesOf(config: ResolvedConfig): Omit<BatchTimes, 'dangerousMs'> {
+  const drain = shortestDrain(config);
   return {
-    dangerousMs: { zookeeper, coordinator, migrating: Math.min(zookeeper, coordinator) }[membership],
-    drainMs: drainMs === 0 || config.given.has('max.poll.records') ? Infinity : drainMs,
-    ...(givesWay(config) && { drainLimit: SHORT_LIMIT }),
+    drainMs: drain.ms === 0 || config.given.has('max.poll.records') ? Infinity : drain.ms,
+    drainLimit: drain.name,
     pollMs: config['max.poll.interval.ms'],
   };
 }

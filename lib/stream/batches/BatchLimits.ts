@@ -2,8 +2,9 @@ import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { BlockLimit } from './BlockLimit';
-import { DrainLimit, type Finding } from './DrainLimit';
+import { DrainLimit, GOAL, type Finding } from './DrainLimit';
 import { fittingSize, SizeLimit, type MeasuredBatch } from './SizeLimit';
+import { SlowStart } from './SlowStart';
 
 /**
  * A topic gets its limits only when one of its batches has taken this long. Until then nothing needs a cut, and the
@@ -11,17 +12,14 @@ import { fittingSize, SizeLimit, type MeasuredBatch } from './SizeLimit';
  */
 const QUICK_MS = 50;
 
-/** The size of a process's first batch of a topic. It fits a drain timeout of 25 s if a message takes up to 780 ms. */
-const FIRST_SIZE = 32;
-
 /** The time limits that the batches of a group member must fit. */
 export interface BatchTimes {
-  /** What to call `drainMs` in a warning, if it is not the setting. */
-  readonly drainLimit?: string;
   /** If the event loop is blocked for this long, the group session may expire. */
   readonly dangerousMs: number;
-  /** `rebalance.drain.timeout.ms`, or Infinity if batches are not fitted to it. */
+  /** The shortest drain timeout that may apply, or Infinity if batches are not fitted to it. */
   readonly drainMs: number;
+  /** The words for `drainMs` and its origin in a warning. */
+  readonly drainLimit: string;
   /** `max.poll.interval.ms` */
   readonly pollMs: number;
 }
@@ -39,6 +37,8 @@ export interface StartedBatch extends Pick<MeasuredBatch, 'at' | 'size'> {
   readonly minMessages: number;
   /** How `DrainLimit` counts the batch. Null if it does not. */
   readonly kind: 'whole' | 'cut' | null;
+  /** True if no batch of the topic had been completed by then. */
+  readonly isFirst: boolean;
   /** How many sessions the member had lost by then. */
   readonly lostSessions: number;
 }
@@ -60,33 +60,37 @@ interface TopicLimits {
 }
 
 /**
- * Makes batches smaller if processing them takes too long for the group. The limits last as long as the connector, even
- * if the application restarts its iteration or a new group session begins.
+ * Sizes batches so that processing them does not take too long for the group. They start small and grow, and are cut if
+ * they turn out to be too slow. The limits last as long as the connector, even if the application restarts its
+ * iteration or a new group session begins.
  */
 export class BatchLimits {
-  readonly times: BatchTimes;
+  readonly #times: BatchTimes;
   readonly #logger: Logger;
+  readonly #slowStart = new SlowStart();
   readonly #topics = new Map<string, TopicLimits>();
-  /** By topic, the limit that grows from `FIRST_SIZE` as batches prove fast enough. */
-  readonly #proven = new Map<string, number>();
   readonly #warned = new Set<keyof TopicLimits>();
-  readonly #quickMs: number;
+  #dangerousMs: number;
   #lostSessions = 0;
 
   constructor(times: BatchTimes, logger: Logger) {
-    this.times = times;
+    this.#times = times;
     this.#logger = logger;
-    this.#quickMs = Math.min(QUICK_MS, times.dangerousMs / 4, times.drainMs / 4, times.pollMs / 4);
+    this.#dangerousMs = times.dangerousMs;
+  }
+
+  /** `BatchTimes.dangerousMs`, for the shortest session that a server has granted. */
+  get dangerousMs(): number {
+    return this.#dangerousMs;
   }
 
   /** Returns how many messages the next batch of this partition may have. */
   sizeFor(at: TopicPartition, { minMessages, maxMessages, isChosen }: BatchSizes): number {
     const limits = this.#topics.get(at.topic);
-    const isFitted = !isChosen && this.times.drainMs !== Infinity;
-    const proven = Math.min(maxMessages, isFitted ? (this.#proven.get(at.topic) ?? FIRST_SIZE) : Infinity);
-    if (limits === undefined) return Math.max(minMessages, proven);
-    const { block, drain, poll } = limits;
-    const size = Math.min(proven, block.of(at), poll.of(at), isChosen ? Infinity : drain.of(at));
+    let size = maxMessages;
+    if (limits !== undefined) size = Math.min(size, limits.block.of(at), limits.poll.of(at));
+    if (!isChosen && this.#times.drainMs !== Infinity)
+      size = Math.min(size, this.#slowStart.of(at), limits?.drain.of(at) ?? Infinity);
     return Math.max(minMessages, size);
   }
 
@@ -101,18 +105,22 @@ export class BatchLimits {
     // A retry keeps its size, so it can be larger than the limit.
     const limit = Math.max(minMessages, this.#topics.get(at.topic)?.drain.of(at) ?? Infinity);
     const kind = limit < maxMessages ? (size <= limit ? 'cut' : null) : 'whole';
-    return { at, size, minMessages, kind: counts ? kind : null, lostSessions: this.#lostSessions };
+    const isFirst = this.#slowStart.isUnmeasured(at);
+    return { at, size, minMessages, kind: counts ? kind : null, isFirst, lostSessions: this.#lostSessions };
   }
 
   /** Adjusts the limits after a batch has been processed. */
-  end({ at, size, minMessages, kind, lostSessions }: StartedBatch, result: BatchResult): void {
+  end({ at, size, minMessages, kind, isFirst, lostSessions }: StartedBatch, result: BatchResult): void {
     const { tookMs, blockedMs, isComplete, hasMarked, isLeftOut } = result;
-    // At least double the size, because the time may be a fixed cost per batch. `DrainLimit` cuts what is too slow.
-    const grown = Math.max(2 * size, fittingSize(size, tookMs, 0.4 * this.times.drainMs));
-    if (isComplete && grown > (this.#proven.get(at.topic) ?? FIRST_SIZE)) this.#proven.set(at.topic, grown);
-    if (Math.max(tookMs, blockedMs) < this.#quickMs && !this.#topics.has(at.topic)) return;
-    const { pollMs } = this.times;
+    const { drainMs, pollMs } = this.#times;
     const batch = { at, size, tookMs, blockedMs };
+    // A slow first batch may have waited for something once, such as a connection, so its size is measured again. A cut
+    // from so small a size could end at single messages, which cannot show that larger batches take no longer.
+    const isDoubtful = isFirst && tookMs > drainMs / 2;
+    if (isComplete && isDoubtful) this.#slowStart.hold(at);
+    else if (isComplete) this.#slowStart.grow(batch, (GOAL * drainMs) / 2, this.#dangerousMs / 2);
+    const quickMs = Math.min(QUICK_MS, this.#dangerousMs / 4, drainMs / 4, pollMs / 4);
+    if (Math.max(tookMs, blockedMs) < quickMs && !this.#topics.has(at.topic)) return;
     const limits = this.#limitsOf(at);
     const { block, drain } = limits;
 
@@ -121,13 +129,18 @@ export class BatchLimits {
     if (isCutForBlock) this.#warnOfBlock(batch, block.of(at));
 
     if (isComplete && kind === 'cut') this.#warnOfDrain(drain.afterCutBatch(batch), hasMarked);
-    else if (isComplete && kind === 'whole' && !isCutForBlock)
+    else if (isComplete && kind === 'whole' && !isCutForBlock && !isDoubtful)
       this.#warnOfDrain(drain.afterWholeBatch(batch), hasMarked);
 
     if (isLeftOut && tookMs > pollMs / 2) {
       limits.poll = new SizeLimit(fittingSize(size, tookMs, pollMs / 2));
       this.#warnOfPoll(batch, limits.poll.of(at));
     } else if (isComplete && tookMs <= pollMs / 4) limits.poll.double(batch);
+  }
+
+  /** @param dangerousMs - the length of a block that endangers the new session */
+  sessionStarted(dangerousMs: number): void {
+    this.#dangerousMs = Math.min(this.#dangerousMs, dangerousMs);
   }
 
   sessionLost(): void {
@@ -138,10 +151,9 @@ export class BatchLimits {
   #limitsOf({ topic }: TopicPartition): TopicLimits {
     let limits = this.#topics.get(topic);
     if (limits === undefined) {
-      const { dangerousMs, drainMs } = this.times;
       limits = {
-        block: new BlockLimit(dangerousMs),
-        drain: new DrainLimit(drainMs / 2),
+        block: new BlockLimit(this),
+        drain: new DrainLimit(this.#times.drainMs / 2),
         poll: new SizeLimit(),
       };
       this.#topics.set(topic, limits);
@@ -161,8 +173,7 @@ export class BatchLimits {
 
   #warnOfDrain(finding: Finding | null, hasMarked: boolean): void {
     if (finding === null || finding.slow.size === 1) return;
-    const { drainMs, drainLimit = `rebalance.drain.timeout.ms (${drainMs})` } = this.times;
-    const tooLong = `${durationText(finding.slow)}, which is more than half of ${drainLimit}`;
+    const tooLong = `${durationText(finding.slow)}, which is more than half of ${this.#times.drainLimit}`;
     const harm = hasMarked
       ? 'Other partitions and rebalances may have to wait for such batches'
       : 'A rebalance can repeat such batches';
@@ -177,7 +188,7 @@ export class BatchLimits {
     if (batch.size === 1) return;
     this.#warnOnce(
       'poll',
-      `${durationText(batch)}, which is too long for max.poll.interval.ms (${this.times.pollMs}), so its stream ` +
+      `${durationText(batch)}, which is too long for max.poll.interval.ms (${this.#times.pollMs}), so its stream ` +
         `has lost its partitions. ${sizeAdvice(limit)}`,
     );
   }

@@ -38,7 +38,6 @@ export class BatchTimer {
   readonly #limits: BatchLimits;
   readonly #sizes: BatchSizes;
   readonly #stream: TimedStream;
-  readonly #intervalMs: number;
   readonly #running = new Set<TimedBatch>();
   #timer: NodeJS.Timeout | undefined;
   /** The cumulative idle time of the event loop at the moment the timer was set. */
@@ -48,7 +47,6 @@ export class BatchTimer {
     this.#limits = limits;
     this.#sizes = sizes;
     this.#stream = stream;
-    this.#intervalMs = limits.times.dangerousMs / SAMPLES_PER_LIMIT;
   }
 
   /** Returns how many messages the partition's next batch may have. */
@@ -101,6 +99,10 @@ export class BatchTimer {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#running.clear();
+  }
+
+  get #intervalMs(): number {
+    return this.#limits.dangerousMs / SAMPLES_PER_LIMIT;
   }
 
   #sample(batch: TimedBatch): void {

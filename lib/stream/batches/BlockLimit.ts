@@ -33,7 +33,7 @@ interface Cut {
  * code. So if much smaller batches block about as long, the cut is undone, and such blocks are tolerated for a while.
  */
 export class BlockLimit {
-  readonly #dangerousMs: number;
+  readonly #times: { readonly dangerousMs: number };
   #limit = new SizeLimit();
   /** Null unless there is a cut that may be undone. */
   #cut: Cut | null = null;
@@ -43,8 +43,9 @@ export class BlockLimit {
   /** After a lost session, only short blocks can raise the limit until this time. */
   #cautiousUntilMs: MonotonicMs = 0;
 
-  constructor(dangerousMs: number) {
-    this.#dangerousMs = dangerousMs;
+  /** @param times - read for each batch, because a new session can lower `dangerousMs` */
+  constructor(times: { readonly dangerousMs: number }) {
+    this.#times = times;
   }
 
   of(at: TopicPartition): number {
@@ -59,13 +60,13 @@ export class BlockLimit {
   adjust(batch: MeasuredBatch, minSize: number): boolean {
     const { at, size, blockedMs } = batch;
     const cut = this.#cut;
-    if (blockedMs <= this.#dangerousMs / 4) {
+    if (blockedMs <= this.#times.dangerousMs / 4) {
       if (cut !== null) cut.fixedPartCount = 0;
       this.#limit.double(batch);
       return false;
     }
     const nowMs = performance.now();
-    const isDangerous = blockedMs >= this.#dangerousMs;
+    const isDangerous = blockedMs >= this.#times.dangerousMs;
     const isCautious = nowMs < this.#cautiousUntilMs;
     if (isDangerous) this.#lastBlock = { batch, endMs: nowMs };
 
@@ -123,11 +124,11 @@ export class BlockLimit {
     if (cut.fixedPartCount < SAMPLES)
       cut.fixedPartCount = blockedMs >= MUCH_LONGER * expectedMs ? cut.fixedPartCount + 1 : 0;
     if (cut.fixedPartCount === SAMPLES)
-      this.#limit.set(at, Math.ceil((size * this.#dangerousMs) / blockedMs));
+      this.#limit.set(at, Math.ceil((size * this.#times.dangerousMs) / blockedMs));
   }
 
   #cutToFit({ size, blockedMs }: MeasuredBatch): void {
-    this.#limit = new SizeLimit(fittingSize(size, blockedMs, this.#dangerousMs / 2));
+    this.#limit = new SizeLimit(fittingSize(size, blockedMs, this.#times.dangerousMs / 2));
   }
 }
 

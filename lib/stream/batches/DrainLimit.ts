@@ -3,7 +3,7 @@ import type { TopicPartition } from '../../common/types';
 import { fittingSize, KEPT_BATCHES, NO_SHORTER, SizeLimit, type MeasuredBatch } from './SizeLimit';
 
 /** A cut aims at this fraction of the allowed time, so that a little jitter does not cause the next one. */
-const GOAL = 0.8;
+export const GOAL = 0.8;
 /** A message of a cut batch may take this many times as long as one of a whole batch. */
 const ALLOWED_COST = 1.1;
 /** A cut is undone when it has lost this fraction of a whole batch's time. The slack absorbs single slow calls. */

@@ -9,7 +9,7 @@ import { feed } from './support/parts';
 import { rebalance } from './support/recordingParts';
 import { passUntil, sleep, useStoppedClock } from './support/stoppedClock';
 
-const TIMES = { dangerousMs: 1_000, drainMs: 2_000, pollMs: 300_000 };
+const TIMES = { dangerousMs: 1_000, drainMs: 2_000, drainLimit: 'the drain timeout', pollMs: 300_000 };
 
 type Work = (batch: MessageBatch) => Promise<void> | undefined;
 type Read = (stream: KafkaStream, work: Work, options: BatchOptions) => Promise<void>;
@@ -80,21 +80,26 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     expect(await sizesOf(8, () => block(1_250))).toEqual([400, 160, 64, 25, 10, 4, 400, 400]);
   });
 
+  it('starts at 32, and grows by the measured time', async () => {
+    expect(await sizesOf(2, (size) => sleep(10 * size), {})).toEqual([32, 80]);
+  });
+
   it('shrinks in one step to fit the drain timeout, with one warning that gives the new size', async () => {
-    expect(await sizesOf(4, (size) => sleep(10 * size), {})).toEqual([1_000, 80, 100, 100]);
+    const sizes = await sizesOf(5, (size, index) => sleep(index === 0 ? 0 : 10 * size), {});
+    expect(sizes).toEqual([32, 1_000, 80, 100, 100]);
     expect(warn.mock.calls).toEqual([
       [expect.stringMatching(/took 10000 ms.*drain.*Set maxMessages to 80,/)],
     ]);
   });
 
   it('is restored if smaller batches take just as long', async () => {
-    expect(await sizesOf(5, () => sleep(4_000), {})).toEqual([1_000, 200, 1_000, 1_000, 1_000]);
+    expect(await sizesOf(5, () => sleep(4_000), {})).toEqual([32, 32, 6, 64, 128]);
   });
 
   it('does not fall below minMessages, or below one message', async () => {
     const options = { minMessages: 120, maxMessages: 400 };
     expect(await sizesOf(3, (size) => block(10 * size), options)).toEqual([400, 120, 120]);
-    expect(await sizesOf(3, (size) => sleep(10 * size), { minMessages: 300 })).toEqual([1_000, 300, 300]);
+    expect(await sizesOf(3, (size) => sleep(10 * size), { minMessages: 300 })).toEqual([300, 300, 300]);
     expect(await sizesOf(3, (size) => block(2_000 * size))).toEqual([400, 1, 1]);
   });
 
@@ -155,7 +160,7 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
         block(10 * messages.length);
         return undefined;
       };
-      await read(tested.stream, work, { signal: ending.signal } as BatchOptions);
+      await read(tested.stream, work, { maxMessages: 400, signal: ending.signal } as BatchOptions);
       await rebalance(tested);
     }
     expect(sizes).toEqual([400, 50]);

@@ -3,7 +3,7 @@ import { BatchLimits, type BatchResult, type BatchSizes } from '../../../../lib/
 import { Draw } from '../../../support/Draw';
 import { useStoppedClock } from '../support/stoppedClock';
 
-const TIMES = { dangerousMs: 750, drainMs: 2_000, pollMs: 300_000 };
+const TIMES = { dangerousMs: 750, drainMs: 2_000, drainLimit: 'the drain timeout', pollMs: 300_000 };
 const DEFAULT_SIZES = { minMessages: 1, maxMessages: 1_000, isChosen: false };
 const CHOSEN_SIZES = { ...DEFAULT_SIZES, isChosen: true };
 
@@ -23,9 +23,15 @@ let warnings: string[];
 
 useStoppedClock();
 beforeEach(() => {
-  warnings = [];
-  limits = new BatchLimits(TIMES, { ...silentLogger, warn: (text) => warnings.push(text) });
+  restart();
+  // One quick batch ends the slow start, so that a test begins with batches of the full size.
+  sizesOf(1, () => ({}));
 });
+
+function restart(times = TIMES): void {
+  warnings = [];
+  limits = new BatchLimits(times, { ...silentLogger, warn: (text) => warnings.push(text) });
+}
 
 const waits =
   (msOf: Duration): Work =>
@@ -49,13 +55,87 @@ function sizesOf(count: number, work: Work, reading: Reading = {}): number[] {
   });
 }
 
+describe('the first batches of a process', () => {
+  beforeEach(() => restart());
+
+  it.each<[string, Work, number[]]>([
+    ['quick work', waits(() => 1), [32, 1_000, 1_000]],
+    ['work on single messages', waits((size) => 2 * size), [32, 400, 800]],
+    ['a fixed cost', waits(() => 900), [32, 64, 128, 256, 512, 1_000]],
+    ['work that is too slow', waits((size) => 50 * size), [32, 32, 16, 20, 20]],
+    ['work that fails', () => ({ isComplete: false }), [32, 32, 32]],
+  ])('follow the measured time of %s', (_, work, sizes) => {
+    expect(sizesOf(sizes.length, work)).toEqual(sizes);
+  });
+
+  it('are small in each topic', () => {
+    sizesOf(2, () => ({}));
+    expect(limits.sizeFor({ topic: 'u', partition: 0 }, DEFAULT_SIZES)).toBe(32);
+  });
+
+  it('have a size that the user has chosen', () => {
+    expect(sizesOf(1, () => ({}), { sizes: CHOSEN_SIZES })).toEqual([1_000]);
+    restart();
+    expect(sizesOf(1, () => ({}), { sizes: { ...DEFAULT_SIZES, minMessages: 300 } })).toEqual([300]);
+    restart({ ...TIMES, drainMs: Infinity });
+    expect(sizesOf(1, () => ({}))).toEqual([1_000]);
+  });
+
+  it('do not jump to a size that fits the drain timeout, but would block until the session is lost', () => {
+    restart({ ...TIMES, drainMs: 25_000 });
+    expect(
+      sizesOf(
+        4,
+        blocks((size) => 20 * size),
+      ),
+    ).toEqual([32, 64, 18, 18]);
+  });
+
+  it.each([0, 0.25, 0.5, 1])(
+    'stay small if some messages are expensive, and a call costs %f ms',
+    (callMs) => {
+      let offset = 0;
+      const messageMs = (): number => (++offset % 300 === 0 && offset > 800 ? 800 : 1);
+      const sizes = sizesOf(
+        150,
+        blocks((size) => callMs + sum(Array.from({ length: size }, messageMs))),
+      );
+      expect(Math.max(...sizes.slice(3))).toBeLessThan(400);
+    },
+  );
+
+  describe.each([1, 12])('on %i partitions', (partitions) => {
+    it.each<[string, Duration]>([
+      ['just over the limit', () => 1_050],
+      ['of 30 s', () => 30_000],
+      ['that also cost time per row', (size) => 200 + 10 * size],
+    ])('reach nine tenths of the speed of bulk inserts %s', (_, msOf) => {
+      const sizes = sizesOf(1_000, waits(msOf), { partitions });
+      const speedOf = (all: number[]): number => sum(all) / sum(all.map(msOf));
+      expect(speedOf(sizes) / speedOf(sizes.map(() => 1_000))).toBeGreaterThan(0.9);
+    });
+
+    it.each([
+      [8_000, 800],
+      [30_000, 990],
+    ])('grow without a warning if the first call takes %i ms, and all others %i ms', (firstMs, ms) => {
+      const sizes = sizesOf(
+        7,
+        waits((_, index) => (index === 0 ? firstMs : ms)),
+        { partitions },
+      );
+      expect([sizes, warnings]).toEqual([[32, 32, 64, 128, 256, 512, 1_000], []]);
+    });
+  });
+});
+
 describe('batches that block the event loop', () => {
   const fixed = blocks(() => 800);
 
   it('grow again only in the partition that is fast, and do not limit other topics', () => {
     const work = blocks((size, index) => (index % 2 === 0 ? 7.5 * size : 1));
     expect(sizesOf(6, work, { partitions: 2 })).toEqual([1_000, 50, 50, 100, 50, 200]);
-    expect(limits.sizeFor({ topic: 'u', partition: 0 }, DEFAULT_SIZES)).toBe(1_000);
+    expect(limits.sizeFor({ topic: 'u', partition: 0 }, CHOSEN_SIZES)).toBe(1_000);
   });
 
   it('shrink only about five times in a hundred batches if shrinking does not help', () => {
@@ -148,6 +228,13 @@ describe('batches that block the event loop', () => {
       expect(Math.max(...sizesOf(20, fixed))).toBe(468);
     },
   );
+
+  it('shrink for a session that is shorter than the earlier ones', () => {
+    const work = blocks((size) => size / 2);
+    expect(sizesOf(2, work)).toEqual([1_000, 1_000]);
+    limits.sessionStarted(250);
+    expect(sizesOf(2, work)).toEqual([1_000, 250]);
+  });
 
   it('do not shrink if the session is lost much later', () => {
     sizesOf(7, fixed);
