@@ -28,8 +28,8 @@ export class SlowStart {
   }
 
   /**
-   * Raises the limit after a complete batch, to the size that is expected to meet both goals. The size at least doubles,
-   * because the measured times may be a fixed cost per batch.
+   * Raises the limit after a complete batch, to the size that is expected to meet both goals. The size at least
+   * doubles, because the measured times may be a fixed cost per batch.
    */
   grow({ at, size, tookMs, blockedMs }: MeasuredBatch, tookGoalMs: number, blockedGoalMs: number): void {
     const fitting = Math.min(

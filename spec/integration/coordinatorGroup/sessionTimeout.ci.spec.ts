@@ -1,5 +1,7 @@
 import type { ConnectorConfig } from '../../../lib';
+import type { Generation } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
+import type { BrokerProperties } from '../../support/cluster/TestCluster';
 import { GROUP_G, numbered, untilReceived } from '../../support/group/embeddedGroup';
 import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
@@ -13,7 +15,7 @@ const timeoutsOf = (member: LocalMember): number[] =>
   member.eventsOf('session:connected').map(({ timeoutMs }) => timeoutMs);
 
 describe('a member without session.timeout.ms', () => {
-  it.concurrent.each([
+  it.concurrent.each<[Generation, BrokerProperties, number[]]>([
     ['4', {}, [45_000]],
     ['0.9', {}, [30_000]],
     ['3.9', { [MAX]: '30000' }, [45_000, 10_000]],
@@ -54,12 +56,13 @@ describe('a member without session.timeout.ms', () => {
       await using cluster = await startCluster({ kafka: '3.9', taps: true });
       await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1, u: 1 } });
       const member = await group.join({
+        name: 'member',
         topics: { t: 1 },
         properties: { ...COOPERATIVE, ...DEFAULT_SESSION },
       });
       cluster.failNextRequest({ api: 'JoinGroup', errorCode: 'INVALID_SESSION_TIMEOUT' });
       await member.connector.addMessageStreams({ u: 1 });
-      const restore = cluster.taps.of(1).drop('Heartbeat');
+      const restore = cluster.taps.of(1).drop('Heartbeat', 'member');
       // This wait is shorter than the session of 45 s.
       const { error } = await group.until('the loss', () => member.eventsOf('session:lost')[0]);
       restore();

@@ -35,7 +35,7 @@ export class ClassicSessionTimeout {
     return Math.min(this.#acceptedMs, this.requestedMs);
   }
 
-  /** Handles the error code of a JoinGroup response. Returns true if the join should be repeated with a shorter timeout. */
+  /** Handles a JoinGroup response. Returns true if the join should be repeated with a shorter timeout. */
   joinAnswered(errorCode: number): boolean {
     const { requestedMs } = this;
     if (errorCode === NONE) this.#acceptedMs = requestedMs;
