@@ -1,5 +1,4 @@
 import { ConnectorError } from '../../common/errors';
-import type { Logger } from '../../common/logger';
 import type { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 
@@ -12,27 +11,23 @@ export class Announcements {
   readonly #session: ZookeeperSession;
   readonly #paths: GroupPaths;
   readonly #consumerId: string;
-  readonly #logger: Logger;
 
-  constructor(session: ZookeeperSession, paths: GroupPaths, consumerId: string, logger: Logger) {
+  constructor(session: ZookeeperSession, paths: GroupPaths, consumerId: string) {
     this.#session = session;
     this.#paths = paths;
     this.#consumerId = consumerId;
-    this.#logger = logger;
   }
 
   /** Announces this member. If an ACL forbids that, the member can still consume, but counts as a foreign one. */
   async announce(): Promise<'created' | 'exists' | 'refused'> {
-    const path = this.#paths.announcement(this.#consumerId);
     try {
-      return await this.#session.createWithParents(path, null, 'ephemeral');
+      return await this.#session.createWithParents(
+        this.#paths.announcement(this.#consumerId),
+        null,
+        'ephemeral',
+      );
     } catch (error) {
       if (!isRefusal(error)) throw error;
-      this.#logger.warn(
-        `an ACL forbids creating ${path}, so the other members take this one for a Scala connector, and their ` +
-          'rebalance.drain.timeout.ms defaults to 2000. Allow the members to create that node',
-        { error },
-      );
       return 'refused';
     }
   }

@@ -41,7 +41,7 @@ export class ConsumerRegistry {
   #registered: Subscription | null = null;
 
   constructor(session: ZookeeperSession, paths: GroupPaths, consumerId: string, logger: Logger) {
-    this.announcements = new Announcements(session, paths, consumerId, logger);
+    this.announcements = new Announcements(session, paths, consumerId);
     this.#session = session;
     this.#paths = paths;
     this.#consumerId = consumerId;
@@ -96,6 +96,12 @@ export class ConsumerRegistry {
       return (await this.#session.exists(path))?.ephemeralOwner;
     // An existing announcement may have been that of a crashed predecessor, whose session has expired since.
     if (announcement === 'exists') await this.announcements.announce();
+    if (announcement === 'refused') {
+      this.#logger.warn(
+        `an ACL forbids creating ${this.#paths.announcement(this.#consumerId)}, so the other members take this one ` +
+          'for a Scala connector, and their rebalance.drain.timeout.ms defaults to 2000. Allow this member to create the node',
+      );
+    }
     this.#registered = subscription;
     return this.#session.id;
   }

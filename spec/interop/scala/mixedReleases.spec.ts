@@ -84,9 +84,10 @@ describe('the console consumer of Kafka 0.8.2.2 and our member', () => {
         filter: { whitelist: topic },
         properties: { 'consumer.id': 'me', 'auto.commit.interval.ms': 200 },
       });
-      /** All nodes of the group, with timestamps masked. */
+      /** The nodes of the group, with timestamps masked, and without the announcements that only our members make. */
       const nodesOf = async (group: string): Promise<string[]> => {
-        const nodes = [...(await zookeeper.tree(`/consumers/${group}`))];
+        const all = [...(await zookeeper.tree(`/consumers/${group}`))];
+        const nodes = all.filter(([at]) => !at.startsWith(`/consumers/${group}/patient`));
         return nodes.map(([at, data]) =>
           `${at} ${data.replace(/"\d{13}"/, '"MILLISECONDS"')}`.replaceAll(group, 'GROUP'),
         );

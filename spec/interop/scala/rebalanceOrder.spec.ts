@@ -151,10 +151,10 @@ describe.each(['0.8.2.2', '0.10.2.2', '1.1.1'] as const)(
         const texts = [...tree].map(([path, data]) => [path, data.replace(/"\d{13}"/, '"MILLISECONDS"')]);
         return JSON.parse(JSON.stringify(Object.fromEntries(texts)).replaceAll(group, 'GROUP')) as object;
       });
-      const withoutOffsets = Object.entries(ours).filter(
-        ([path]) => !path.startsWith('/consumers/GROUP/offsets'),
+      const shared = Object.entries(ours).filter(
+        ([path]) => !/^\/consumers\/GROUP\/(offsets|patient)/.test(path),
       );
-      expect(Object.fromEntries(withoutOffsets)).toEqual(jvm);
+      expect(Object.fromEntries(shared)).toEqual(jvm);
       expect(jvm).toMatchObject({
         '/consumers/GROUP/ids/GROUP_me':
           '{"version":1,"subscription":{"a":2,"b.x":2,"c-y":2},"pattern":"static","timestamp":"MILLISECONDS"}',

@@ -117,7 +117,7 @@ describe('a Node member with a slow application', () => {
     });
   });
 
-  it('costs a JVM member only one or two failed attempts with the default rebalance.drain.timeout.ms', async () => {
+  it('costs a JVM member only one or two failed attempts with a rebalance.drain.timeout.ms of 2 s, the default beside it', async () => {
     await play('default', 2000, async (jvm, slow, finish) => {
       await untilOwned('default', [jvm, slow]);
       expect(jvm.log).not.toMatch(GIVEN_UP);

@@ -1,6 +1,7 @@
 import { joinScala } from '../../support/clients/joinScala';
 import { startCluster } from '../../support/cluster/startCluster';
 import { TestGroup } from '../../support/group/TestGroup';
+import { hangInFirstMessage, joinWithDefaults } from '../../support/members/joinWithDefaults';
 import { Producer } from '../../support/produce/Producer';
 
 const DRAIN_MS = 5_000;
@@ -37,5 +38,30 @@ describe('a Scala member (0.8.2.2) with default retries', () => {
     expect(slow.logged.warnings).toContainEqual(
       expect.stringContaining(`takes longer than rebalance.drain.timeout.ms (${DRAIN_MS})`),
     );
+  });
+
+  it('joins while the handler and the listener of a Node member with default settings hang', async () => {
+    await using cluster = await startCluster({ on: 'real', kafka: '0.8.2.2', brokers: 1 });
+    await using group = await TestGroup.on(cluster, { partitions: 1 });
+    await using producer = new Producer({ brokers: cluster.brokers });
+    await producer.send(group.topic, 0, [{ value: 'unfinished' }]);
+    const never = new Promise<void>(() => undefined);
+    const slow = await joinWithDefaults(group, 'b', {
+      listener: { beforeReleasingPartitions: (owned) => (owned.size > 0 ? never : undefined) },
+    });
+    await using _ = await hangInFirstMessage(slow);
+
+    // This rejects if the Scala member gives up.
+    const scala = await joinScala(group, {
+      topics: { [group.topic]: 1 },
+      properties: { 'consumer.id': 'a', ...SCALA_DEFAULTS },
+    });
+    await group.until('the Scala member to receive the message', () => scala.messages.length > 0);
+
+    expect(scala.messages).toMatchObject([{ offset: 0, value: 'unfinished' }]);
+    expect(slow.logged.filter((text) => text.includes('beside Scala'))).toEqual([
+      expect.stringContaining('at offset 0 takes longer than 2000 ms'),
+      expect.stringContaining('beforeReleasingPartitions'),
+    ]);
   });
 });

@@ -163,7 +163,9 @@ describe.each([{ kafka: '0.8.2.2', brokers: 3 }, ...(isFull() ? [{ kafka: '3.9.1
         const described = new Map<string, object>();
         const sessions = new Set<string>();
         const collect = async (): Promise<void> => {
-          const paths = [...(await zookeeper.tree(`/consumers/${own}`)).keys()];
+          const all = [...(await zookeeper.tree(`/consumers/${own}`)).keys()];
+          // Only our members announce themselves.
+          const paths = all.filter((path) => !path.startsWith(`/consumers/${own}/patient`));
           const acls = await aclsOf(cluster.zookeeperConnect, paths);
           for (const [index, path] of paths.entries()) {
             const { data, ephemeralOwner } = await stateOf(path);

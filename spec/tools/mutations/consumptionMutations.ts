@@ -14,8 +14,8 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: STREAMS,
-        find: 'Promise.all(streams.map((stream) => stream.drained(isStopped))),',
-        replace: 'Promise.resolve(),',
+        find: 'Promise.all(streams.map((stream) => stream.drained(isStopped)));',
+        replace: 'Promise.resolve();',
       },
     ],
     spec: SPECS.inFlight,
@@ -25,8 +25,8 @@ export const CONSUMPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: STREAMS,
-        find: 'delay(Math.ceil(limitMs - spentMs), drained.signal),',
-        replace: 'new Promise<void>(() => undefined),',
+        find: 'this.#timeout.longest), elapsed]',
+        replace: 'this.#timeout.longest)]',
       },
     ],
     spec: SPECS.drainTimeout,

@@ -3,7 +3,8 @@ import { SPECS } from './specNames';
 
 const STOP = "await step('stop-fetchers', () => this.#consumption.stop(partitions));";
 const COMMIT = "await step('commit', () => this.#commit(partitions, reason));";
-const BEFORE_RELEASE = "if (reason === 'rebalance') await this.#beforeReleasing(this.#owned(partitions));";
+const BEFORE_RELEASE =
+  "await (reason === 'shutdown' ? this.#beforeLeaving(owned) : this.#beforeReleasing(owned));";
 const RELEASE = 'await tellGroup?.();';
 const BEFORE_START = 'const unfinished = await this.#beforeStarting(';
 const START = "await this.#runs.step('start-fetchers', () => this.#consumption.start(unfinished?.succeeds));";
@@ -185,8 +186,8 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     fault: 'attempts end after rebalance.max.retries',
     edits: [
       inRuns(
-        "if (attempt >= config['rebalance.max.retries']) this.#joined();",
-        "if (attempt >= config['rebalance.max.retries']) return this.#joined();",
+        'if (await this.#endsJoin(attempt, error, failingMs)) this.#joined();',
+        'if (await this.#endsJoin(attempt, error, failingMs)) return this.#joined();',
       ),
     ],
     spec: SPECS.conflictRetried,
@@ -197,6 +198,14 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
       inListener('this.#parts.handover.abandon();\n    this.#claimEnds.abort(', 'this.#claimEnds.abort('),
     ],
     spec: SPECS.inFlightOfLostSession,
+  },
+  {
+    fault: 'a shutdown does not call the rebalance listener',
+    edits: [inHandover(BEFORE_RELEASE, "if (reason === 'rebalance') await this.#beforeReleasing(owned);")],
+    spec: {
+      file: 'integration/lifecycle/listenerAtShutdown.spec.ts',
+      test: 'shutdown() calls beforeReleasingPartitions while a member of the kind zookeeper can still commit',
+    },
   },
   {
     fault: 'a shutdown does not commit',

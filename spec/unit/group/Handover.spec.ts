@@ -60,7 +60,7 @@ describe('revoke', () => {
     await member.handover.revoke(partitions, { reason: 'shutdown', release });
     expect(release).toHaveBeenCalledTimes(1);
     expect(member.consumption.ownedPartitions()).toEqual([]);
-    expect(listener.beforeReleasingPartitions).not.toHaveBeenCalled();
+    expect(listener.beforeReleasingPartitions).toHaveBeenCalledTimes(1);
   });
 });
 

@@ -1,0 +1,59 @@
+import {
+  decoders,
+  ZookeeperConsumerConnector,
+  type ConnectorConfig,
+  type ConsumerRebalanceListener,
+  type KafkaStream,
+} from '../../../lib';
+import { silentLogger } from '../../../lib/common/logger';
+import type { TestGroup } from '../group/TestGroup';
+
+export interface DefaultMember {
+  readonly connector: ZookeeperConsumerConnector;
+  readonly stream: KafkaStream<string, string>;
+  /** The warnings and errors that the connector has logged. */
+  readonly logged: readonly string[];
+}
+
+interface Options {
+  readonly properties?: Partial<ConnectorConfig>;
+  readonly listener?: ConsumerRebalanceListener;
+}
+
+/**
+ * Joins a ZooKeeper group with the connector's own defaults, which `LocalMember` changes. The member has one stream of
+ * the group's first topic, and is shut down with the group.
+ */
+export async function joinWithDefaults(
+  group: TestGroup,
+  name: string,
+  { properties, listener }: Options = {},
+): Promise<DefaultMember> {
+  const logged: string[] = [];
+  const log = (message: string): void => void logged.push(message);
+  const connector = new ZookeeperConsumerConnector(
+    {
+      'zookeeper.connect': group.zookeeperConnect,
+      'group.id': group.name,
+      'consumer.id': name,
+      ...properties,
+    },
+    { logger: { ...silentLogger, warn: log, error: log } },
+  );
+  group.defer(() => connector.shutdown());
+  if (listener !== undefined) connector.setConsumerRebalanceListener(listener);
+  const streams = await connector.createMessageStreams(
+    { [group.topic]: 1 },
+    { keyDecoder: decoders.utf8, valueDecoder: decoders.utf8 },
+  );
+  const stream = streams.get(group.topic)?.[0];
+  if (stream === undefined) throw new Error(`There is no stream of ${group.topic}`);
+  return { connector, stream, logged };
+}
+
+/** Starts a loop that hangs in its first message, and resolves when it has that message. Disposing ends the loop. */
+export async function hangInFirstMessage({ stream }: DefaultMember): Promise<AsyncDisposable> {
+  const loop = stream.messages();
+  await loop.next();
+  return { [Symbol.asyncDispose]: async () => void (await loop.return?.()) };
+}
