@@ -100,7 +100,10 @@ async function firstPayments(count: number, settings: ConnectorSettings): Promis
   const streams = await connector.createMessageStreams({ payments: 1 }, { valueDecoder: decoders.utf8 });
   const received: (string | null)[] = [];
   for (const stream of count === 0 ? [] : (streams.get('payments') ?? [])) {
-    for await (const { value } of stream) if (received.push(value) === count) break;
+    const ending = new AbortController();
+    for await (const { value } of stream.messages({ signal: ending.signal })) {
+      if (received.push(value) === count) ending.abort();
+    }
   }
   await connector.commitOffsets();
   await connector.shutdown();

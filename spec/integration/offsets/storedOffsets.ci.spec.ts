@@ -113,8 +113,14 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
         }
         const invalid = partitionsFrom('invalid');
         const healthy = PARTITIONS.filter((partition) => !invalid.includes(partition));
-        const resetTo = (partition: number): number =>
-          log(partition)[reset === 'smallest' ? 'first' : 'next'];
+        const resetTo = (partition: number): number => {
+          const { first, next } = log(partition);
+          // An offset that retention has deleted continues at the oldest message, even with `largest`.
+          const isDeleted = Number(CASES[partition]?.text(first, next) ?? first) < first;
+          return reset === 'smallest' || (isDeleted && CASES[partition]?.from === 'out-of-range')
+            ? first
+            : next;
+        };
         const expected = (partition: number): number[] => {
           const { first, next } = log(partition);
           if (invalid.includes(partition)) return [];
@@ -194,7 +200,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
     );
 
     it.each(['smallest', 'largest'] as const)(
-      'that retention overtakes is reset with auto.offset.reset=%s after the fetched messages are delivered, and the event shows what was lost',
+      'that retention overtakes moves to the oldest message with auto.offset.reset=%s after the fetched messages are delivered, and the event shows what was lost',
       async (reset) => {
         const topic = `overtaken-${reset}`;
         await cluster.createTopic(topic, { config: SHORT_RETENTION });
@@ -204,18 +210,20 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
         await zookeeper.mkdirp(pathOf(topic, 0));
         await zookeeper.set(pathOf(topic, 0), '0');
         await using member = await memberOf(topic, { ...properties, 'auto.offset.reset': reset });
-        for await (const { offset } of member.stream()) {
+        // These loops end by their signals, because a loop that follows `break` would fetch again.
+        const [first, second] = [new AbortController(), new AbortController()];
+        for await (const { offset } of member.stream().messages({ signal: first.signal })) {
           expect(offset).toBe(0);
           // The loop pauses while the messages after the fetched ones are deleted.
           await produce(topic, 0, 200);
           await settled(topic, 0, 50);
-          break; // the next loop continues after this message
+          first.abort();
         }
         const log = await settled(topic, 0, 50);
         expect(member.eventsOf('offset:reset')).toEqual([]);
         const resets = (): number => member.eventsOf('offset:reset').length;
         const slowly: number[] = [];
-        for await (const { offset } of member.stream()) {
+        for await (const { offset } of member.stream().messages({ signal: second.signal })) {
           slowly.push(offset);
           // Taking the next chunk makes room for another fetch, which detects the reset while other chunks are waiting.
           const untilMs = performance.now() + 300;
@@ -223,7 +231,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
             timeoutMs: LIMIT_MS,
             description: 'the reset, or 300 ms',
           });
-          if (resets() > 0) break;
+          if (resets() > 0) second.abort();
         }
         const read = readOn(member);
         const event = await waitFor(() => member.eventsOf('offset:reset')[0], {
@@ -232,7 +240,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
         });
         const { from, to } = event;
         expect(event).toEqual({ topic, partition: 0, from, to, why: 'out-of-range' });
-        expect(to).toBe(reset === 'smallest' ? log.first : log.next);
+        expect(to).toBe(log.first);
         // More had been fetched than delivered, but nothing that was produced since then.
         expect(from).toBeGreaterThan((slowly.at(-1) ?? 0) + 2);
         expect(from).toBeLessThan(50);

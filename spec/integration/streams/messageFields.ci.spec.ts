@@ -119,9 +119,9 @@ describe.each([
       const topic = await topicWith([numbered(100)], { ...format, gzip: true });
       await producer.send(topic, 0, numbered(50, 100), { ...format, gzip: true });
       await using first = await soleMemberOf(topic);
-      const messages = await take(first.stream(), 41);
+      const messages = await take(first.stream(), 40);
       expect(messages.map(({ offset, value }) => [offset, value?.toString()])).toEqual(
-        range(41).map((n) => [n, String(n)]),
+        range(40).map((n) => [n, String(n)]),
       );
       await first.stop();
       await expect(stored(topic)).resolves.toBe('40');

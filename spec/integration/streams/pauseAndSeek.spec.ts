@@ -176,17 +176,22 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await other.stop();
     });
 
-    it('to an offset outside the log applies auto.offset.reset', async () => {
+    it('to an offset beyond the end continues at the end, even with auto.offset.reset=smallest', async () => {
       const topic = await topicWith([numbered(5)]);
       await using member = await soleMemberOf(topic, { 'auto.offset.reset': 'smallest' });
       await take(member.stream(), 2);
       await member.connector.seek({ topic, partition: 0, nextOffset: 1000 });
-      expect(offsetsOf(await take(member.stream(), 5))).toEqual(range(5));
+      await waitFor(() => member.eventsOf('offset:reset').some(({ from }) => from === 1000), {
+        timeoutMs: LIMIT_MS,
+        description: 'the reset',
+      });
+      await producer.send(topic, 0, numbered(1, 5));
+      expect(offsetsOf(await take(member.stream(), 1))).toEqual([5]);
       expect(member.eventsOf('offset:reset')).toContainEqual({
         topic,
         partition: 0,
         from: 1000,
-        to: 0,
+        to: 5,
         why: 'out-of-range',
       });
     });

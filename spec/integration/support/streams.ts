@@ -13,13 +13,13 @@ export function numbered(count: number, first = 0): ProducedMessage[] {
   return Array.from({ length: count }, (_, index) => ({ value: String(first + index) }));
 }
 
-/** The next messages of a stream; the last one stays unprocessed. */
+/** The next messages of a stream. They all count as processed, so another loop continues after them. */
 export async function take<K, V>(stream: KafkaStream<K, V>, count: number): Promise<Message<K, V>[]> {
   const messages: Message<K, V>[] = [];
   if (count === 0) return messages;
-  for await (const message of stream) {
-    messages.push(message);
-    if (messages.length === count) break;
+  const ending = new AbortController();
+  for await (const message of stream.messages({ signal: ending.signal })) {
+    if (messages.push(message) === count) ending.abort();
   }
   return messages;
 }
