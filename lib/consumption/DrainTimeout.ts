@@ -17,7 +17,6 @@ const BESIDE_FOREIGN_MEMBERS: DrainLimit = {
   ms: 2_000,
   name: '2000 ms, the default of rebalance.drain.timeout.ms beside Scala or 1.x members',
 };
-export const { ms: SHORT_MS, name: SHORT_LIMIT } = BESIDE_FOREIGN_MEMBERS;
 /** How often a longer wait checks whether a foreign member has joined. */
 const CHECK_MS = 500;
 /** A shutdown that has waited this long logs what it is waiting for. */
@@ -34,7 +33,7 @@ function configuredDrain(config: ResolvedConfig): DrainLimit {
 }
 
 /** Returns true if a foreign member shortens the drain timeout. It never shortens one that the user has set. */
-export function givesWay(config: ResolvedConfig): boolean {
+function givesWay(config: ResolvedConfig): boolean {
   return (
     ['zookeeper', 'migrating'].includes(config['group.membership']) &&
     !config.given.has('rebalance.drain.timeout.ms') &&

@@ -55,5 +55,9 @@ export async function joinWithDefaults(
 export async function hangInFirstMessage({ stream }: DefaultMember): Promise<AsyncDisposable> {
   const loop = stream.messages();
   await loop.next();
-  return { [Symbol.asyncDispose]: async () => void (await loop.return?.()) };
+  return {
+    async [Symbol.asyncDispose]() {
+      await loop.return?.();
+    },
+  };
 }
