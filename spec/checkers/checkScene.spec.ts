@@ -6,7 +6,7 @@ import { DEFAULT_GROUP } from '../tools/schedules/plan/Schedule';
 import { scheduleOf } from '../tools/schedules/plan/scheduleOf';
 
 const partition = 'x/0';
-const RULES: Rules = { ...DEFAULT_GROUP, kafka: '4', slackMs: 0 };
+const RULES: Rules = { ...DEFAULT_GROUP, reset: 'largest', kafka: '4', slackMs: 0 };
 
 type Step = Fact | Fact[];
 
@@ -81,6 +81,14 @@ const FAILED: Step[] = [
   write(4),
   { member: 'A', type: 'failed for good', partition, offset: 3, deliveredMs: Infinity },
 ];
+const CRASHED: Step[] = [...BEGIN, { member: 'A', type: 'killed' }, write(3)];
+const END: Fact = {
+  member: 'B',
+  type: 'end reached',
+  scope: { thread: '0', topic: 'x' },
+  sinceMs: 0,
+  limits: [],
+};
 const DELAYED: Step[] = [
   ...BEGIN,
   { member: 'A', type: 'delayed', partition: 'x/1', offset: 0, untilMs: 60_000 },
@@ -105,8 +113,8 @@ const CASES: Record<string, [Step[], ...Rule[]]> = {
   'a replay after offsets were deleted': [[...DELETED, reset('B', 0)], 'nothing is replayed'],
   'a start at the offset that an operator has set': [[...SET, read('B', 1)]],
   'a start at the offset from before that': [[...SET, read('B', 3)], 'nothing is skipped'],
-  'a start at the end after retention': [[...PASSED, reset('B', 5)]],
-  'a start at the oldest message after retention': [[...PASSED, reset('B', 4)], 'nothing is replayed'],
+  'a start at the end after retention': [[...PASSED, reset('B', 5)], 'nothing is skipped'],
+  'a start at the oldest message after retention': [[...PASSED, reset('B', 4)]],
   'a topic that returns and is read from its start': [[...RETURNED, reset('A', 0), read('A', 0)]],
   'a topic that returns and is read at the old offset': [[...RETURNED, read('A', 3)], 'nothing is skipped'],
   'a start at the end in a new cluster': [[...REPLACED, reset('A', 5)]],
@@ -129,6 +137,12 @@ const CASES: Record<string, [Step[], ...Rule[]]> = {
   'one that does not': [[...FAILED, read('A', 4)], 'nothing is skipped'],
   'a partition that goes on beside a delayed one': [[...DELAYED, write(3), read('A', 3)]],
   'a partition that stops beside a delayed one': [[...DELAYED, write(3)], 'delays spare the neighbours'],
+  'a job that reads what a crashed member has left': [[...CRASHED, claim('B', 3), read('B', 3), END]],
+  'a job that ends before it has taken over': [[...CRASHED, END], 'until holds'],
+  'a start after a message that was written after the claim': [
+    [...DELETED, write(5), reset('B', 6)],
+    'nothing is skipped',
+  ],
   'a scene that was given up': [[...BEGIN, { type: 'stuck', goal: 'the group has caught up' }], 'settles'],
 };
 

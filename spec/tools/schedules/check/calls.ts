@@ -1,9 +1,14 @@
 import type { EntryOf, History, Period } from './History';
+import { lateCommitsOf } from './lateCommits';
+import { isDeclaredDone, loopItemsOf } from './LoopItem';
 
 /** A seek or commit that lasts longer than this counts as slow. On a fast network, its requests take far less time. */
 export const CALL_LIMIT_MS = 350;
 
-/** One seek or `commitOffsets` call that a member's application has made, with its outcome. */
+/**
+ * One seek or `commitOffsets` call that a member's application has made, with its outcome. The positions of a commit
+ * are those that the call must store, so they leave out the unfinished messages that it does not cover.
+ */
 export interface Call extends EntryOf<'call'> {
   /** When the call resolved or rejected; Infinity if it did neither. */
   readonly endMs: number;
@@ -21,26 +26,58 @@ export function isCommit(call: Call): call is CommitCall {
 }
 
 /**
- * The start and end time of each `commitOffsets` call in which the member asked to store this offset for the partition.
+ * The start and end time of each `commitOffsets` call or late commit in which the member had to store this offset for
+ * the partition.
  */
 export function callsFor(
   history: History,
   { member, partition, offset }: Pick<EntryOf<'commit'>, 'member' | 'partition' | 'offset'>,
 ): Period[] {
-  return history
-    .of(member, 'call')
-    .filter(({ request }) => request.kind === 'commit' && request.positions[partition] === offset)
-    .map(({ id, atMs }) => ({
-      fromMs: atMs,
-      toMs: history.of(member, 'call ended').find((end) => end.id === id)?.atMs ?? Infinity,
-    }));
+  const calls = callsOf(history)
+    .filter(isCommit)
+    .filter((one) => one.member === member && one.request.positions[partition] === offset);
+  return [
+    ...calls.map(({ atMs, endMs }) => ({ fromMs: atMs, toMs: endMs })),
+    ...lateCommitsOf(history).filter(
+      (one) => one.member === member && one.partition === partition && one.offset === offset,
+    ),
+  ];
 }
 
-export function callsOf(history: History): Call[] {
+const cache = new WeakMap<History, readonly Call[]>();
+
+export function callsOf(history: History): readonly Call[] {
+  const calls = cache.get(history) ?? findCalls(history);
+  cache.set(history, calls);
+  return calls;
+}
+
+function findCalls(history: History): Call[] {
   const ends = new Map(history.all('call ended').map((end) => [`${end.member} ${end.id}`, end]));
+  const lowered = positionsBeforeUnfinished(history);
   return history.all('call').map((call) => {
     const end = ends.get(`${call.member} ${call.id}`);
     const { atMs: endMs = Infinity, error = null, position } = end ?? {};
-    return { ...call, endMs, hasResolved: end?.error === null, error, position };
+    const request =
+      call.request.kind === 'commit'
+        ? { ...call.request, positions: { ...call.request.positions, ...lowered.get(call) } }
+        : call.request;
+    return { ...call, request, endMs, hasResolved: end?.error === null, error, position };
   });
+}
+
+/**
+ * For each commit without arguments, returns the partitions in which it must stop before an unfinished message, with
+ * that message's offset. Only `stream.commitOffsets()` covers such a message, and only while it is in progress.
+ */
+function positionsBeforeUnfinished(history: History): Map<EntryOf<'call'>, Record<string, number>> {
+  const lowered = new Map<EntryOf<'call'>, Record<string, number>>();
+  for (const { partition, from, to, commitsDuring, commitsAfter } of loopItemsOf(history)) {
+    for (const [index, call] of [...commitsDuring, ...commitsAfter].entries()) {
+      if (isDeclaredDone(commitsDuring.slice(0, index + 1))) break;
+      if (call.request.form !== 'listed' && call.request.positions[partition] === to)
+        lowered.set(call, { ...lowered.get(call), [partition]: from });
+    }
+  }
+  return lowered;
 }

@@ -1,6 +1,7 @@
 import {
   commitsAreStored,
   delaysHold,
+  lateCommitsFollow,
   noCallHoldsUpARebalance,
   nothingElseIsCommitted,
   pausesHold,
@@ -16,8 +17,15 @@ import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRu
 import { mayMisreadLog, newOwnerNoticesRecreationLate, offsetsHaveExpired } from './exceptions';
 import { offsetsLast } from './expiryRules';
 import type { History } from './History';
-import { concurrencyHolds, retriesAreCounted, untilHolds } from './loopRules';
-import { cleanProcesses, eventLoopsTurn, lookUpsAreShared, shutdownInTime } from './memberRules';
+import { leavingTwiceIsReported, leftMessagesComeAgain } from './leftRules';
+import { concurrencyHolds, retriesAreCounted } from './loopRules';
+import {
+  cleanProcesses,
+  eventLoopsTurn,
+  listenerIsCalled,
+  lookUpsAreShared,
+  shutdownInTime,
+} from './memberRules';
 import { endsAtTheLastGoal, nothingIsCalledOff } from './migrationRules';
 import { partitionHistories } from './partitionHistories';
 import type { PartitionHistory } from './PartitionHistory';
@@ -32,6 +40,7 @@ import { seeksTakeEffect } from './seekRules';
 import { settles } from './settles';
 import { nothingIsSkipped } from './skipRules';
 import { nothingStayingIsGivenUp, nothingStayingPauses } from './stayRules';
+import { untilHolds, untilNoticesMissingTopics, untilWaitsForCrashedOwner } from './untilRules';
 import type { Violation } from './Violation';
 
 const GROUP_RULES = [
@@ -44,6 +53,9 @@ const GROUP_RULES = [
   partitionsTakeTurns,
   concurrencyHolds,
   retriesAreCounted,
+  leftMessagesComeAgain,
+  leavingTwiceIsReported,
+  untilNoticesMissingTopics,
   callsSucceed,
   commitsAreStored,
   delaysHold,
@@ -65,8 +77,11 @@ const OWNER_RULES = [
   heartbeatsTellWhatIsOwned,
   nothingStayingIsGivenUp,
   nothingElseIsCommitted,
+  lateCommitsFollow,
+  listenerIsCalled,
   pausesHold,
   untilHolds,
+  untilWaitsForCrashedOwner,
   seeksTakeEffect,
   offsetsLast,
   nothingIsReplayed,

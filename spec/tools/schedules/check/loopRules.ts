@@ -1,16 +1,6 @@
-/** The rules for the options `concurrency`, `retries` and `until`. */
+/** The rules for the options `concurrency` and `retries`. */
 import { groupBy } from '../../../../lib/common/groupBy';
-import {
-  isolatedBrokerReportsOldEnd,
-  removalEndsLoop,
-  rewriteMovesEnd,
-  seekAtMomentOfLoopEnd,
-  transitMs,
-  untilDeliversRemovedMessages,
-} from './exceptions';
 import type { EntryOf, History } from './History';
-import { positionOf, stoppedMs, type PartitionHistory } from './PartitionHistory';
-import { covers } from './timesWithoutDelivery';
 import type { Violation } from './Violation';
 
 export function* concurrencyHolds(history: History): Iterable<Violation> {
@@ -56,45 +46,5 @@ function* retriesBeyondTheLimit(history: History): Iterable<Violation> {
         yield { rule: 'retries are counted', atMs, text };
       }
     }
-  }
-}
-
-/**
- * Checks that a loop with the `until` option processes the messages that existed when the loop began, and stops before
- * the offset given in `until`. An aborted loop is not checked, because the history does not record its `until` option.
- */
-export function* untilHolds(history: History, partition: PartitionHistory): Iterable<Violation> {
-  const { name, ownerships, deliveries } = partition;
-  const rule = 'until holds';
-  for (const loop of history.all('end reached')) {
-    const { member, scope, limits, sinceMs, atMs } = loop;
-    const own = ownerships.filter((one) => one.member === member && covers(scope, one));
-    const limit = limits.find((one) => one.partition === name)?.offset ?? Infinity;
-    if (own.length === 0 || removalEndsLoop(history, loop)) continue;
-    const beyond = deliveries.find(
-      (one) =>
-        one.offset >= limit &&
-        one.atMs > sinceMs &&
-        one.atMs < atMs &&
-        own.some((ownership) => ownership === one.ownership) &&
-        !untilDeliversRemovedMessages(history, one),
-    );
-    if (beyond !== undefined) {
-      const text = `${member} delivered ${name} at offset ${beyond.offset} in a loop until ${limit}`;
-      yield { rule, atMs: beyond.atMs, text };
-    }
-    const owner = own.find((one) => one.fromMs < atMs && atMs < stoppedMs(one));
-    if (owner === undefined) continue;
-    const last = history.all('produced').findLast((one) => one.atMs < sinceMs && one.partition === name);
-    const end = Math.min(limit, (last?.offset ?? -1) + 1);
-    const position = positionOf(partition, owner, atMs + transitMs(history));
-    if (
-      position >= end ||
-      seekAtMomentOfLoopEnd(history, partition, owner, atMs, end) ||
-      rewriteMovesEnd(history, loop, name) ||
-      isolatedBrokerReportsOldEnd(history, member, { fromMs: sinceMs, toMs: atMs })
-    )
-      continue;
-    yield { rule, atMs, text: `${member} ended a loop at offset ${position} of ${name} instead of ${end}` };
   }
 }

@@ -1,6 +1,10 @@
-/** Checks each member's process for slow shutdowns, blocked event loops, duplicate DNS look-ups, crashes and leaks. */
-import { newCoordinatorFencesMember, realServerSlackMs } from './exceptions';
-import { COMMIT_LIMIT_MS, type History, type Rules } from './History';
+/**
+ * Checks each member's process for slow shutdowns, missing calls of its listener, blocked event loops, duplicate DNS
+ * look-ups, crashes and leaks.
+ */
+import { newCoordinatorFencesMember, realServerSlackMs, releaseBeforeStart } from './exceptions';
+import { commitLimitMs, type History, type Rules } from './History';
+import type { PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
 const CLOSE_SESSION_MS = 2_000;
@@ -13,15 +17,18 @@ const MIGRATION_MS = 2_000 + CLOSE_SESSION_MS;
 const ZOOKEEPER_SESSION_MS = 6_000;
 
 /** The longest that `shutdown()` may take, according to docs/reference/streams.md#how-long-a-shutdown-can-take. */
-export function shutdownLimitMs({ membership, drainMs }: Rules): number {
+export function shutdownLimitMs(rules: Rules, hasListener: boolean): number {
+  const { membership, drainMs } = rules;
   const leaveMs = membership === 'coordinator' ? LEAVE_GROUP_MS : ZOOKEEPER_SESSION_MS + CLOSE_SESSION_MS;
   const migrationMs = membership === 'migrating' ? MIGRATION_MS : 0;
-  return drainMs + COMMIT_LIMIT_MS + leaveMs + migrationMs;
+  const listenerMs = hasListener ? drainMs : 0;
+  return drainMs + listenerMs + commitLimitMs(rules) + leaveMs + migrationMs;
 }
 
 export function* shutdownInTime(history: History): Iterable<Violation> {
-  const limitMs = shutdownLimitMs(history.rules) + realServerSlackMs(history);
   for (const { member, atMs } of history.all('leaving')) {
+    const { hasListener = false } = history.traitsOf(member) ?? {};
+    const limitMs = shutdownLimitMs(history.rules, hasListener) + realServerSlackMs(history);
     const toMs = history.of(member, 'left', 'killed')[0]?.atMs ?? Infinity;
     const tookMs = Math.round(toMs - atMs);
     if (tookMs <= limitMs) continue;
@@ -31,6 +38,24 @@ export function* shutdownInTime(history: History): Iterable<Violation> {
       atMs,
       text: `the shutdown of ${member} ${what}; the limit is ${limitMs} ms`,
     };
+  }
+}
+
+/** Checks that a rebalance or shutdown calls `beforeReleasingPartitions` for each partition that it releases. */
+export function* listenerIsCalled(
+  history: History,
+  { name, ownerships }: PartitionHistory,
+): Iterable<Violation> {
+  for (const owner of ownerships) {
+    const { member, end, fromMs, toMs } = owner;
+    if (end !== 'released' || history.traitsOf(member)?.hasListener !== true) continue;
+    const isCalled = history
+      .of(member, 'releasing')
+      .some(({ partitions, atMs }) => atMs >= fromMs && atMs <= toMs && partitions.includes(name));
+    if (isCalled || releaseBeforeStart(history, owner)) continue;
+    const occasion = history.isShuttingDown(member, toMs) ? 'its shutdown' : 'a rebalance';
+    const text = `${member} released ${name} in ${occasion} without calling beforeReleasingPartitions`;
+    yield { rule: 'the listener is called', atMs: toMs, text };
   }
 }
 

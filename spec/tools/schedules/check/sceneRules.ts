@@ -7,6 +7,7 @@ import { cleanProcesses, shutdownInTime } from './memberRules';
 import { partitionHistories } from './partitionHistories';
 import type { PartitionHistory } from './PartitionHistory';
 import { Progress } from './Progress';
+import { untilHolds } from './untilRules';
 import type { Violation } from './Violation';
 
 /**
@@ -23,6 +24,7 @@ export function* checkScene({ scene }: History): Iterable<Violation> {
   for (const partition of partitionHistories(scene)) {
     yield* oneReaderAtATime(scene, partition);
     yield* inOrder(scene, partition);
+    yield* untilHolds(scene, partition);
     yield* renewalsWaitForWork(scene, partition);
   }
   yield* delaysHold(scene);

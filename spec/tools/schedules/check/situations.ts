@@ -1,5 +1,7 @@
 import { HOT_KEY, HOUR_MS, RENEWAL_MS, type GapKind } from '../plan/Schedule';
 import { History, type Entry } from './History';
+import { lateCommitsOf } from './lateCommits';
+import { loopItemsOf } from './LoopItem';
 import { partitionHistories } from './partitionHistories';
 
 /**
@@ -29,6 +31,15 @@ export function situationsOf(history: History): Record<string, number> {
     'a message that has waited a second behind a hot key': waitsBehindHotKey(history),
     'a loop that stops at a listed offset': stopsAtListedOffsets(history),
     'a partition that is released while a message is delayed': releasesDuringDelays(history),
+    'a message that comes again after its loop was left': loopItemsOf(history).filter(
+      ({ end, from, next }) => end?.type === 'left at' && next?.from === from,
+    ).length,
+    'a loop that is left twice at a message': history.all('left twice').length,
+    'a late commit': lateCommitsOf(history).length,
+    'a listener that a shutdown calls': history
+      .all('releasing')
+      .filter(({ member, atMs }) => history.isShuttingDown(member, atMs)).length,
+    'a loop with until whose topic is missing': history.all('topic missing').length,
     'a start in old history': startsInOldHistory(history),
     'an address that hangs up': badAddresses(history, 'hangs up'),
     'an address that is silent': badAddresses(history, 'is silent'),
@@ -47,6 +58,7 @@ export function situationsOf(history: History): Record<string, number> {
     'a renewal beside another client':
       scene.all('committed elsewhere').length > 0 ? scene.all('commit').length : 0,
     'a ZooKeeper that has lost its data': claimsAfter(scene, scene.all('ZooKeeper emptied')),
+    'a job after a crash': readAfter(scene, scene.all('killed')),
     'a long delay': readAfter(scene, scene.all('delayed')),
     'a loop that rejects': readAfter(scene, scene.all('loop rejected')),
     'brokers that swap addresses': readAfter(scene, scene.all('addresses swapped')),

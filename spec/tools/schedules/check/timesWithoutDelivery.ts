@@ -46,7 +46,10 @@ export function timesWithoutDelivery(history: History, owner: Ownership): TimeWi
 }
 
 /** Whether a pause or loop with this scope applies to the owner's partition. */
-export function covers(scope: Scope, { partition, thread }: Ownership): boolean {
+export function covers(
+  scope: Scope,
+  { partition, thread }: Pick<Ownership, 'partition' | 'thread'>,
+): boolean {
   if ('partition' in scope) return scope.partition === partition;
   if ('thread' in scope && scope.thread !== thread) return false;
   return scope.topic === null || scope.topic === topicOf(partition);

@@ -28,6 +28,7 @@ const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const ADDRESSES = 'lib/common/HostAddresses.ts';
 const RUN_TASK = 'lib/stream/forEach/runTask.ts';
 const END_OFFSETS = 'lib/stream/EndOffsets.ts';
+const EMPTY_STREAMS = 'lib/consumption/EmptyStreams.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
 
 function editsOf(fault: string): readonly Edit[] {
@@ -389,10 +390,46 @@ export const DEFECTS: readonly Defect[] = [
     edits: [
       {
         file: MANUAL,
-        find: 'await this.#commit(wantedOf(owned, positionOf));',
-        replace: 'this.#commit(wantedOf(owned, positionOf)).catch(() => {});',
+        find: 'await this.#commit(wanted.map((one) => ({ ...one, onlyIfChanged })));',
+        replace: 'this.#commit(wanted).catch(() => {});',
       },
     ],
+  },
+  {
+    name: 'left message skipped',
+    rule: 'left messages come again',
+    edits: [{ file: 'lib/stream/LeftMessages.ts', find: 'partition.repeatUnfinished()', replace: 'null' }],
+  },
+  {
+    name: 'leaving twice is no error',
+    rule: 'left messages come again',
+    edits: [{ file: 'lib/stream/LeftMessages.ts', find: 'count === 2', replace: 'false' }],
+  },
+  {
+    name: 'the connector commits the message in progress',
+    rule: 'only processed messages are committed',
+    edits: [
+      {
+        file: MANUAL,
+        find: 'wantedOf(owned, ({ finishedOffset }) => finishedOffset)',
+        replace: 'wantedOf(owned, (one) => (stream ? one.finishedOffset : one.reader.deliveredOffset))',
+      },
+    ],
+  },
+  {
+    name: 'late commit lost',
+    rule: 'late commits follow',
+    edits: [{ file: MANUAL, find: 'this.#commitWhenProcessed(one);', replace: ';' }],
+  },
+  {
+    name: 'late commit after a seek',
+    rule: 'commits are stored',
+    edits: [{ file: MANUAL, find: ' || partition.reader.jumps !== jumps', replace: '' }],
+  },
+  {
+    name: 'shutdown without the listener',
+    rule: 'the listener is called',
+    edits: [{ file: 'lib/group/Handover.ts', find: 'this.#beforeLeaving(owned)', replace: 'null' }],
   },
   {
     name: 'seek waits for the rebalance',
@@ -479,6 +516,32 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 4,
     rule: 'until holds',
     edits: [{ file: END_OFFSETS, find: 'Math.min(offset, limit)', replace: '0' }],
+  },
+  {
+    name: 'until takes a missing topic for the end',
+    rule: 'until holds',
+    edits: [{ file: EMPTY_STREAMS, find: 'throw missingTopic(topic);', replace: 'return;' }],
+  },
+  {
+    name: 'until takes a crashed owner for the end',
+    rule: 'until holds',
+    edits: [{ file: EMPTY_STREAMS, find: 'await this.#outwaitPredecessors(signal);', replace: ';' }],
+  },
+  {
+    name: 'largest skips what retention has left',
+    rule: 'nothing is skipped',
+    edits: [
+      {
+        file: 'lib/fetch/lookUpResets.ts',
+        find: "offset < start.offset && typeof place !== 'number'",
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'an added topic starts after the idle fetch',
+    rule: 'nothing is skipped',
+    edits: [{ file: 'lib/fetch/BrokerFetcher.ts', find: 'this.#starts.add(assigned);', replace: ';' }],
   },
   {
     name: 'added partition starts at its end',

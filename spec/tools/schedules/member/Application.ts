@@ -99,7 +99,7 @@ export class Application {
     const { marks, fillMs, decodeMs, listener, retries } = habits;
     const hasLittleMemory = 'queued.max.bytes' in this.#plan.settings;
     const traits = { loop, order, isCooperative, latency, topics, marks, fillMs, decodeMs, hasLittleMemory };
-    record({ type: 'started', ...traits, concurrency, retries });
+    record({ type: 'started', ...traits, concurrency, retries, hasListener: listener !== null });
     const recordOwned = recordEvents(connector, record);
     if (listener !== null)
       connector.setConsumerRebalanceListener(
@@ -159,7 +159,7 @@ export class Application {
   async #join(connector: ZookeeperConsumerConnector, calls: Calls): Promise<void> {
     while (!this.#isLeaving) {
       try {
-        this.#start(await this.#subscribe(connector), calls);
+        this.#start(await this.#subscribe(connector), calls, false);
         return;
       } catch (error) {
         if (!ConnectorError.is(error)) throw error;
@@ -185,7 +185,11 @@ export class Application {
     try {
       if (kind === 'remove streams') await this.#remove(connector, topic);
       else
-        this.#start(await connector.addMessageStreams({ [topic]: this.#plan.threads }, this.#options), calls);
+        this.#start(
+          await connector.addMessageStreams({ [topic]: this.#plan.threads }, this.#options),
+          calls,
+          true,
+        );
     } catch (error) {
       if (!ConnectorError.is(error) || error.code !== 'CONNECTOR_CLOSED') throw error;
     }
@@ -203,7 +207,7 @@ export class Application {
     void Promise.all(loops).then(() => this.#record({ type: 'removed', topic }));
   }
 
-  #start(streamsByTopic: StreamsByTopic, calls: Calls): void {
+  #start(streamsByTopic: StreamsByTopic, calls: Calls, isAdded: boolean): void {
     const around = {
       calls,
       tasks: this.#tasks,
@@ -213,7 +217,7 @@ export class Application {
       spendTime: this.#spendTime,
     };
     for (const [topic, streams] of streamsByTopic) {
-      this.#record({ type: 'reading', topic });
+      this.#record({ type: 'reading', topic, isAdded });
       const loops = streams.map(async (stream) => {
         this.#remains.push(new WeakRef(stream));
         try {

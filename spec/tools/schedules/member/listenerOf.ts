@@ -1,5 +1,6 @@
 import type { ConsumerRebalanceListener, TopicPartition } from '../../../../lib';
 import { delay } from '../../../../lib/common/delay';
+import { keyOf } from '../../../../lib/common/partitionNames';
 import type { Draw } from '../../../support/Draw';
 import { nowMs } from '../check/History';
 import type { Habits } from '../plan/Schedule';
@@ -36,13 +37,13 @@ export function listenerOf(
     throw new Error('a planned failure');
   };
   return {
-    beforeReleasingPartitions: (owned) =>
-      tasks.add(
-        listen(
-          'beforeReleasingPartitions',
-          [...owned].flatMap(([topic, all]) => Array.from(all, (partition) => ({ topic, partition }))),
-        ),
-      ),
+    beforeReleasingPartitions(owned) {
+      const all = [...owned].flatMap(([topic, numbers]) =>
+        Array.from(numbers, (partition) => ({ topic, partition })),
+      );
+      record({ type: 'releasing', partitions: all.map(keyOf) });
+      return tasks.add(listen('beforeReleasingPartitions', all));
+    },
     beforeStartingFetchers(consumerId, all) {
       recordOwned();
       const own = [...all].flatMap(([topic, owners]) =>

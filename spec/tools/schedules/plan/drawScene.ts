@@ -1,6 +1,7 @@
 import { isSince, type Generation } from '../../../../lib/testing/kafka/protocol/Generation';
 import type { Draw } from '../../../support/Draw';
 import {
+  DEFAULT_COORDINATOR_GROUP,
   DEFAULT_GROUP,
   GROUP,
   RENEWAL_MS,
@@ -12,19 +13,12 @@ import {
   type Settings,
 } from './Schedule';
 
-const COORDINATED = {
-  membership: 'coordinator',
-  store: 'kafka',
-  sessionMs: 10_000,
-  drainMs: 25_000,
-} as const;
-
 const GROUPS = {
   zookeeper: {},
   'offsets in Kafka': { store: 'kafka' },
   dual: { store: 'dual' },
-  classic: COORDINATED,
-  consumer: { ...COORDINATED, hasConsumerProtocol: true },
+  classic: DEFAULT_COORDINATOR_GROUP,
+  consumer: { ...DEFAULT_COORDINATOR_GROUP, hasConsumerProtocol: true },
   alone: { membership: 'none', store: 'kafka' },
 } satisfies Record<string, Partial<GroupPlan>>;
 
@@ -53,15 +47,13 @@ const CASTS: Readonly<Record<Scene['kind'], readonly [readonly GroupName[], read
   // Only KRaft brokers keep working when ZooKeeper loses its data.
   'empty ZooKeeper': [['zookeeper'], ['4']],
   'cluster replaced': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
+  'job after a crash': [['zookeeper', 'zookeeper', 'consumer', 'classic'], SINCE_0_10],
   'long delay': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
   'loop rejects': [[...WITH_MEMBERS, 'alone'], SINCE_0_10],
 };
 
-/**
- * The scenes that test `forEach` and `forEachBatch`. Of every `LOOP_CYCLE` consecutive seeds, the last two get these
- * scenes.
- */
-const LOOP_KINDS: readonly Scene['kind'][] = ['loop rejects', 'long delay'];
+/** The scenes that test the options of loops. Of every `LOOP_CYCLE` consecutive seeds, the last three get them. */
+const LOOP_KINDS: readonly Scene['kind'][] = ['job after a crash', 'loop rejects', 'long delay'];
 const LOOP_CYCLE = 13;
 
 /**
@@ -175,7 +167,17 @@ export function drawScene(draw: Draw, seed: number): Scene {
     swapsAddresses,
     deposesCoordinator,
   };
+  if (kind === 'job after a crash') return asJob(scene);
   return LOOP_KINDS.includes(kind) ? withWorkLoop(draw, scene) : scene;
+}
+
+/** Gives the scene one member with a stream for each partition, so that a second member may be assigned nothing. */
+function asJob(scene: Scene): Scene {
+  return {
+    ...scene,
+    size: 1,
+    member: { ...scene.member, threads: 2, habits: { ...NO_HABITS, startsAsJob: true } },
+  };
 }
 
 /**
@@ -202,7 +204,7 @@ function settingsOf({ membership, store, reset, commits, hasConsumerProtocol = f
     ...(membership === 'zookeeper' &&
       store !== 'zookeeper' && { 'offsets.storage': 'kafka', 'dual.commit.enabled': store === 'dual' }),
     ...(hasConsumerProtocol && { 'group.protocol': 'consumer' }),
-    'auto.offset.reset': reset,
+    ...(reset !== DEFAULT_GROUP.reset && { 'auto.offset.reset': reset }),
     ...(commits === 'manual' && { 'auto.commit.enable': false }),
   };
 }

@@ -7,17 +7,17 @@ import type { Draw } from '../../../support/Draw';
 import { HOUR_MS, type GapKind, type MemberPlan, type Schedule } from './Schedule';
 
 /**
- * Adds offset gaps to the logs: compacted ranges, transaction markers and aborted messages. Aborted messages are added
- * only if the members get `read_committed`, because the default isolation level would deliver them.
+ * Adds offset gaps to the logs: compacted ranges, transaction markers and aborted messages. Some groups get
+ * `read_uncommitted`. Their logs have no aborted messages, because they would deliver them.
  */
 export function withGaps(draw: Draw, schedule: Schedule): Schedule {
-  const hasTransactions = isSince(schedule.kafka, '1.1');
-  const readsCommitted = hasTransactions && schedule.group.hasDefaults !== true && draw.chance(0.7);
-  const gaps: GapKind[] = hasTransactions ? ['compacted', 'marker', 'marker'] : ['compacted'];
-  if (!readsCommitted) return { ...schedule, gaps };
-  return withEachMember({ ...schedule, gaps: [...gaps, 'aborted'] }, (plan) => ({
+  if (!isSince(schedule.kafka, '1.1')) return { ...schedule, gaps: ['compacted'] };
+  const gaps: GapKind[] = ['compacted', 'marker', 'marker'];
+  if (schedule.group.hasDefaults === true || draw.chance(0.7))
+    return { ...schedule, gaps: [...gaps, 'aborted'] };
+  return withEachMember({ ...schedule, gaps }, (plan) => ({
     ...plan,
-    settings: { ...plan.settings, 'isolation.level': 'read_committed' },
+    settings: { ...plan.settings, 'isolation.level': 'read_uncommitted' },
   }));
 }
 

@@ -382,7 +382,7 @@ export class Player {
    */
   async #untilEnded(member: Member): Promise<void> {
     const process = await member.process;
-    const lastMs = nowMs() + shutdownLimitMs(this.#rules) + this.#rules.slackMs + OVERTIME_MS;
+    const lastMs = nowMs() + shutdownLimitMs(this.#rules, true) + this.#rules.slackMs + OVERTIME_MS;
     while (!process.hasEnded && nowMs() < lastMs) await sleep(POLL_MS);
     if (!process.hasEnded)
       this.#journal.record({

@@ -151,7 +151,7 @@ export class Stage {
     await this.tell('leave');
     await this.until(
       'the members have left',
-      (history) => history.all('left').length === this.#members.length,
+      (history) => history.all('left', 'killed').length === this.#members.length,
     );
     // Give the members time to finish their last work, and to check for leaked timers, sockets and listeners.
     await sleep(POLL_MS);

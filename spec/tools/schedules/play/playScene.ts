@@ -46,6 +46,7 @@ const SCRIPTS: Readonly<Record<Scene['kind'], (stage: Stage) => Promise<void>>> 
   'other client': otherClient,
   'empty ZooKeeper': emptyZookeeper,
   'cluster replaced': clusterReplaced,
+  'job after a crash': jobAfterACrash,
   'long delay': longDelay,
   'loop rejects': loopRejects,
 };
@@ -167,6 +168,13 @@ async function offsetsDeletedInARun(stage: Stage): Promise<void> {
   await sleep(RENEWAL_MS);
   await deleteOffsets(stage);
   await stage.tell({ kind: 'add streams', member: '', topic: TOPIC });
+  // A lone member has the partitions when its call resolves, so it must read what is written from then on.
+  if (stage.live.length === 1) {
+    await stage.until('the streams have been added', (history) =>
+      history.all('reading').some(({ isAdded }) => isAdded === true),
+    );
+    await stage.write([TOPIC]);
+  }
   await stage.catchUp();
   await stage.pass();
 }
@@ -324,6 +332,16 @@ async function coordinatorDeposed(stage: Stage): Promise<void> {
   await stage.commit();
   servers.embedded.restoreBroker(id);
   for (const { gateway } of stage.live) gateway.deposed = null;
+}
+
+/** The member is killed. Its successor starts at once, and its loops with `until` must wait for the partitions. */
+async function jobAfterACrash(stage: Stage): Promise<void> {
+  await begin(stage);
+  await stage.commit();
+  for (const member of stage.live) await member.kill();
+  await stage.write(SCENE_TOPICS);
+  await stage.start();
+  await stage.pass();
 }
 
 /**

@@ -3,13 +3,12 @@
  * messages are committed".
  */
 import { isCommand } from '../../plan/Schedule';
-import { callsFor, type Call } from '../calls';
+import { callsFor } from '../calls';
 import { exception } from '../Exception';
 import { TRANSIT_MS, type EntryOf, type History } from '../History';
 import {
   lastOwnership,
   type Commit,
-  type Delivery,
   type Ownership,
   type PartitionHistory,
   type Seek,
@@ -222,13 +221,3 @@ export const messagesWereProcessedBeforeSeek = exception(
  * See docs/reference/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');
-
-/**
- * Allows `commitOffsets()` to commit a message that a `for await` loop received only after the call had begun. If the
- * member has no partitions, the call waits for the rebalance, and then commits every message delivered so far.
- * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
- */
-export const earlyCommitWaitsForPartitions = exception(
-  (_history, { request, endMs }: Call, { atMs }: Delivery) =>
-    request.kind === 'commit' && atMs <= endMs && Object.keys(request.positions).length === 0,
-);

@@ -2,6 +2,7 @@
 import { exception } from '../Exception';
 import { topicOf, TRANSIT_MS, type EntryOf, type Period } from '../History';
 import { positionOf, type Delivery, type Ownership, type PartitionHistory } from '../PartitionHistory';
+import { hadFaultOrStall } from './measurement';
 
 /**
  * With `order: 'none'`, allows a message to start while an earlier one of its partition is in progress.
@@ -116,4 +117,30 @@ export const seekAtMomentOfLoopEnd = exception(
     const seeks = partition.seeks.filter(({ atMs }) => atMs < endedMs);
     return positionOf({ ...partition, seeks }, owner, endedMs + TRANSIT_MS) >= endOffset;
   },
+);
+
+/**
+ * Allows a loop with `until` to reject for a topic that exists, while a broker serves empty metadata or is isolated.
+ * Such a broker may not list the topic, and a member believes that after a few seconds.
+ * See docs/reference/brokers.md#finding-leaders.
+ */
+export const brokerHidesTopic = exception((history, member: string, period: Period) =>
+  history
+    .faultsOf(member, period)
+    .some(
+      (fault) =>
+        fault.kind === 'empty metadata' ||
+        fault.kind === 'isolate broker' ||
+        ('isolated' in fault && fault.isolated !== null),
+    ),
+);
+
+/**
+ * Allows a loop with `until` to end normally although its topic does not exist, if a fault may have kept the member
+ * from asking for the topic. An outage does not keep a member without partitions from ending.
+ * See docs/reference/offsets.md#stop-at-given-offsets.
+ */
+export const outageHidesMissingTopic = exception(
+  (history, { member, sinceMs, atMs }: EntryOf<'end reached'>) =>
+    hadFaultOrStall(history, member, { fromMs: sinceMs, toMs: atMs }, 'kafka'),
 );

@@ -112,20 +112,22 @@ export const formerOwnerDeletedNewNode = exception((history, { partition, end, t
   });
 });
 
+/** The default of `heartbeat.interval.ms`. */
+const HEARTBEAT_INTERVAL_MS = 3_000;
 /** The longest time between two heartbeats, with a margin. */
 const HEARTBEAT_MS = 5_000;
 
 /**
- * Allows a member to lose its partitions if it has waited about `max.poll.interval.ms` for an assignment after sending
- * a JoinGroup. On Kafka 0.9, the session timeout applies instead if it is shorter. After that time, the coordinator
- * removes the members that have not joined. The member cannot tell whether its JoinGroup arrived, so it must assume
- * that it was removed.
+ * Allows a member to lose its partitions if it has waited about one rebalance timeout for an assignment after sending
+ * a JoinGroup. That is `max.poll.interval.ms`, but at least the session timeout plus two heartbeat intervals. On Kafka
+ * 0.9, it is the session timeout. After that time, the coordinator removes the members that have not joined. The member
+ * cannot tell whether its JoinGroup arrived, so it must assume that it was removed.
  * See "If a rebalance outlasts" in docs/reference/groups.md#in-a-coordinator-group.
  */
 export const rebalanceOutlastedItsTimeout = exception((history, { member, side, end, toMs }: Ownership) => {
   if (end !== 'lost' || side !== 'coordinator') return false;
   const { kafka, sessionMs, maxPollMs = Infinity } = history.rules;
-  const limitMs = Math.min(kafka === '0.9' ? sessionMs : Infinity, maxPollMs);
+  const limitMs = kafka === '0.9' ? sessionMs : Math.max(maxPollMs, sessionMs + 2 * HEARTBEAT_INTERVAL_MS);
   // Ignore an assignment that was still in flight when the member lost the partition, because the member never saw it.
   const inFlightMs =
     TRANSIT_MS + unrecordedStallMs(history) + (history.traitsOf(member)?.latency.frameMs ?? 0);

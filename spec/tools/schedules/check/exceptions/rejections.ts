@@ -2,7 +2,7 @@
 import type { Fault } from '../../plan/Schedule';
 import type { Call } from '../calls';
 import { exception } from '../Exception';
-import { COMMIT_LIMIT_MS, TRANSIT_MS, type History, type Period } from '../History';
+import { commitLimitMs, TRANSIT_MS, type History, type Period } from '../History';
 import { stoppedMs, type Ownership } from '../PartitionHistory';
 import { hadFaultOrStall } from './measurement';
 import { hadSlowStream } from './releases';
@@ -24,7 +24,7 @@ export const callDuringShutdown = exception((history, { member, endMs }: Call) =
  */
 export const partitionIsNotOwned = exception(
   (_history, { request, position, endMs }: Call, covered: readonly Ownership[]) => {
-    const namesPartition = request.kind === 'seek' || request.isExact;
+    const namesPartition = request.kind === 'seek' || request.form === 'listed';
     return namesPartition && position === undefined && covered.every((owner) => stoppedMs(owner) <= endMs);
   },
 );
@@ -141,7 +141,9 @@ export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
   const failure = history
     .of(member, 'listener threw', 'claim refused', 'lost')
     .find(({ atMs }) => atMs > succeededMs);
-  return failure !== undefined && endMs - failure.atMs >= history.rules.drainMs + COMMIT_LIMIT_MS;
+  return (
+    failure !== undefined && endMs - failure.atMs >= history.rules.drainMs + commitLimitMs(history.rules)
+  );
 });
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Cases in which the checker allows a cooperative member to release a partition that no other member needs, despite the
- * rule "what stays goes on".
+ * rule "what stays goes on", or any member to release a partition without calling its listener.
  */
 import type { MigrationPhase } from '../../../../../lib';
 import type { Fault, Side } from '../../plan/Schedule';
@@ -90,6 +90,24 @@ export const releaseAfterFailedListener = exception(
 );
 
 /**
+ * Allows a member to release a partition without calling `beforeReleasingPartitions`, if it has neither finished the
+ * rebalance that gave it the partition, nor delivered from it. `beforeStartingFetchers` has then thrown, or a shutdown or
+ * rebalance has interrupted it.
+ * See docs/reference/groups.md#a-listener-that-is-slow-or-throws.
+ */
+export const releaseBeforeStart = exception(
+  (history, { member, partition, fromMs, toMs }: Ownership) =>
+    !history
+      .of(member, 'rebalanced', 'delivered')
+      .some(
+        (one) =>
+          one.atMs >= fromMs &&
+          one.atMs <= toMs &&
+          (one.type === 'rebalanced' || one.partition === partition),
+      ),
+);
+
+/**
  * Allows a member to release a partition if one of the member's streams has just exceeded `max.poll.interval.ms`. A
  * slow stream's partitions are reassigned, and they return when that stream asks for its next message.
  * See docs/reference/groups.md#slow-messages.
@@ -126,7 +144,7 @@ export function hadSlowStream(history: History, owner: Ownership): boolean {
   if (maxPollMs === undefined || owner.side !== 'coordinator') return false;
   const endMs = stoppedMs(owner);
   const limitMs = maxPollMs - DECODING_MS;
-  const processed = history.of(owner.member, 'processed');
+  const processed = history.of(owner.member, 'processed', 'left at');
   return history.of(owner.member, 'delivered').some(({ partition, atMs }) => {
     if (atMs > endMs - limitMs) return false;
     const done = processed.find((one) => one.partition === partition && one.deliveredMs === atMs);

@@ -5,6 +5,7 @@
 import { callsOf } from '../calls';
 import { exception, tolerance } from '../Exception';
 import type { Entry, EntryOf, History } from '../History';
+import type { CommitEntry } from '../LoopItem';
 import {
   positionOf,
   seekOf,
@@ -86,13 +87,14 @@ export const releaseCancelsRetry = exception(
 );
 
 /**
- * Allows repeats after a release if the application had ended the stream's loop. Without a loop, two kinds of message
- * stay unprocessed: the message at which the application left the loop, and any queued message that later messages have
- * overtaken. The repeats may start at the first message that was unfinished when the release began.
- * See docs/reference/delivery.md#leaving-the-loop and docs/reference/streams.md#rebalance-and-shutdown.
+ * With `order: 'key'` or `'none'`, allows repeats after a release if the application had ended the stream's loop.
+ * Without a loop, a queued message that later messages have overtaken stays unprocessed. The repeats may start at the
+ * first message that was unfinished when the release began.
+ * See docs/reference/streams.md#rebalance-and-shutdown.
  */
-export const releaseWithoutLoop = exception((history, owner: Ownership) =>
-  isDuringRelease(history, owner, 'no loop'),
+export const releaseWithoutLoop = exception(
+  (history, owner: Ownership) =>
+    history.traitsOf(owner.member)?.order !== 'partition' && isDuringRelease(history, owner, 'no loop'),
 );
 
 /**
@@ -246,6 +248,27 @@ export const ownerHasSought = exception((_history, { seeks }: PartitionHistory, 
 export const failedMessageComesAgain = exception((_history, { type }: Entry) => type === 'failed for good');
 
 /**
+ * Allows the message at which a loop was left to come again, although the application has listed a later offset in a
+ * commit. That commit must not have resolved when the loop was left, because only a stored offset spares the message.
+ * See docs/reference/delivery.md#leaving-the-loop.
+ */
+export const leftMessageComesDespiteCommit = exception(
+  (history, { member, partition, offset, atMs }: EntryOf<'left at'>, covering: readonly CommitEntry[]) => {
+    const isDone = covering.some(
+      ({ id, request }) =>
+        request.form === 'stream' ||
+        history
+          .of(member, 'call ended')
+          .some((end) => end.id === id && end.error === null && end.atMs < atMs),
+    );
+    const next = history
+      .all('delivered')
+      .find((one) => one.partition === partition && one.atMs > atMs && one.offset >= offset);
+    return !isDone && next?.offset === offset;
+  },
+);
+
+/**
  * Allows a stream's next loop to deliver a failed message again, if the previous loop rejected while that message was
  * waiting for a retry. The checker counts the two deliveries as one.
  * See docs/reference/streams.md#failures.
@@ -271,9 +294,9 @@ export const rejectedLoopCancelsRetry = exception((history, earlier: readonly De
 
 /**
  * In a scene (a scripted scenario without random faults), allows the next owner to go back to the stored offset if the
- * previous owner lost the partition, and so could not commit.
- * See docs/reference/delivery.md#lost-session.
+ * previous owner lost the partition or was killed, and so could not commit.
+ * See docs/reference/delivery.md#lost-session and docs/reference/delivery.md#crash.
  */
 export const ownerLostPartitionInScene = exception(
-  (_history, { type }: EntryOf<'released' | 'lost'>) => type === 'lost',
+  (_history, { type }: Entry) => type === 'lost' || type === 'killed',
 );

@@ -4,6 +4,7 @@
  */
 import { isSince } from '../../../../../lib/testing/kafka/protocol/Generation';
 import { usesZookeeper, type Fault } from '../../plan/Schedule';
+import { callsFor } from '../calls';
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Rules } from '../History';
 import type { Commit, Ownership, Skip } from '../PartitionHistory';
@@ -78,19 +79,11 @@ export const ownerStartedInOldLog = exception(
  */
 export const renewalKeepsTruncatedOffset = exception(
   (history, { rewrite }: RewrittenLog, before: Commit, commit: Commit) => {
-    const { member, partition, store, offset, sentMs } = commit;
+    const { store, offset, sentMs } = commit;
     if (history.rules.commits !== 'manual' || rewrite.cause !== 'election') return false;
     if (store !== 'kafka' || before.offset !== offset) return false;
     // If the application has asked for this offset since the truncation, the commit is not a renewal.
-    return !history
-      .of(member, 'call')
-      .some(
-        ({ request, atMs }) =>
-          atMs > rewrite.atMs &&
-          atMs <= sentMs &&
-          request.kind === 'commit' &&
-          request.positions[partition] === offset,
-      );
+    return !callsFor(history, commit).some(({ fromMs }) => fromMs > rewrite.atMs && fromMs <= sentMs);
   },
 );
 
@@ -177,17 +170,13 @@ export const commitRacesWithRecreation = exception((history, log: RewrittenLog) 
 });
 
 /**
- * Allows skips and repeats after a topic was recreated, if an owner started at an offset of the old topic and could not
- * tell that the offset was stale. That happens in two cases. First, Kafka before 0.10.2 keeps the offsets of a deleted
- * topic. Second, a member recognises a stale offset in ZooKeeper by comparing it with the topic's znode, and KRaft
- * brokers create no such znode.
+ * Allows skips and repeats after a topic was recreated, if an owner started at an offset of the old topic that was
+ * stored in Kafka before 0.10.2. These brokers keep the offsets of a deleted topic.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) => {
-  const store = storeOf(rules);
-  const staysInKafka = store !== 'zookeeper' && !isSince(rules.kafka, '0.10.2');
-  const staysInZookeeper = store !== 'kafka' && rules.kafka === '4';
-  return log.rewrite.cause === 'recreation' && (staysInKafka || staysInZookeeper) && hasOwnerFromOldLog(log);
+  const staysInKafka = storeOf(rules) !== 'zookeeper' && !isSince(rules.kafka, '0.10.2');
+  return log.rewrite.cause === 'recreation' && staysInKafka && hasOwnerFromOldLog(log);
 });
 
 /**
@@ -242,15 +231,6 @@ export const newOwnerNoticesRecreationLate = exception(
       return knewOldTopic && reset?.from === null && reset.atMs >= fromMs && reset.atMs <= toMs;
     });
   },
-);
-
-/**
- * After a truncation, allows a member to skip messages by applying `auto.offset.reset`, unless that setting is
- * `smallest`. A member falls back on the setting if the truncation leaves its position beyond the end of the log.
- * See docs/reference/delivery.md#when-a-truncation-goes-undetected.
- */
-export const resetAfterTruncation = exception(
-  (_history, { rewrite }: RewrittenLog) => rewrite.cause === 'election',
 );
 
 /**

@@ -1,18 +1,22 @@
 /**
- * Cases in which the checker relaxes its rule "commits are stored". By that rule, `commitOffsets` stores its positions
- * before it resolves, and nothing else is stored unless automatic commits are on.
+ * Cases in which the checker relaxes its rules "commits are stored" and "late commits follow". By these rules,
+ * `commitOffsets` stores its positions before it resolves, a message that was in progress follows when it is processed,
+ * and nothing else is stored unless automatic commits are on.
  */
 import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
-import { topicOf } from '../History';
+import { topicOf, type Period } from '../History';
+import type { LateCommit } from '../lateCommits';
 import {
   furthestPosition,
   lastOwnership,
   seekOf,
   type Commit,
+  type Ownership,
   type PartitionHistory,
 } from '../PartitionHistory';
 import type { RequestedCommit } from '../RequestedCommit';
+import { hadFaultOrStall } from './measurement';
 import { refusedSeekBefore } from './repeats';
 
 /**
@@ -87,7 +91,10 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
   const last = lastKnownToCaller(commit);
   const seek = owner && seekOf(partition, owner, call.endMs);
   return (
-    !call.request.isExact && last !== undefined && last.offset > position && last.sentMs >= (seek?.atMs ?? 0)
+    call.request.form !== 'listed' &&
+    last !== undefined &&
+    last.offset > position &&
+    last.sentMs >= (seek?.atMs ?? 0)
   );
 });
 
@@ -101,7 +108,7 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
 export const refusedSeekLeavesHigherOffset = exception(
   (history, { partition, call, owner, position, sent, current = -1 }: RequestedCommit) =>
     owner !== undefined &&
-    !call.request.isExact &&
+    call.request.form !== 'listed' &&
     owner.position <
       (sent.findLast((one) => one.outcome === 'stored' && one.sentMs < owner.fromMs)?.offset ?? -1) &&
     position < current &&
@@ -130,7 +137,7 @@ function lastKnownToCaller({
  */
 export const commitIgnoredWithWarning = exception(
   (history, { partition, call }: RequestedCommit) =>
-    call.request.isExact &&
+    call.request.form === 'listed' &&
     history
       .of(call.member, 'commit ignored')
       .some((one) => one.partition === partition.name && one.atMs <= call.endMs),
@@ -232,4 +239,40 @@ export const commitWaitsForPartitions = exception((history, { member, sentMs }: 
     const endMs = history.of(member, 'call ended').find((end) => end.id === id)?.atMs ?? Infinity;
     return sentMs <= endMs + history.rules.slackMs;
   }),
+);
+
+/**
+ * Allows a late commit not to be sent, if the member did a seek while it may have waited for another commit, and has
+ * then committed a position from after that seek. The later commit wins, even with a lower offset.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const seekReplacesLateCommit = exception(
+  (_history, { seeks, commits }: PartitionHistory, owner: Ownership, { fromMs, toMs }: Period) =>
+    seeks.some((seek) => seek.ownership === owner && seek.atMs >= fromMs && seek.atMs <= toMs) &&
+    commits.some((one) => one.member === owner.member && one.atMs >= fromMs && one.sentMs <= toMs),
+);
+
+/**
+ * Allows a late commit to be delayed or to fail, up to one session timeout after a fault that can make requests fail.
+ * It is a commit like any other, except that the application gets a warning instead of an error.
+ * See docs/reference/offsets.md#commit-offsets-manually.
+ */
+export const lateCommitMeetsFault = exception((history, { member }: Ownership, { fromMs, toMs }: Period) =>
+  hadFaultOrStall(history, member, { fromMs: fromMs - history.rules.sessionMs, toMs }, 'kafka'),
+);
+
+/**
+ * Allows a late commit to be dropped if a truncation or recreation has removed its message. Committing that position
+ * would skip the new messages that reuse those offsets.
+ * See docs/reference/delivery.md#truncated-log and docs/reference/delivery.md#recreated-topic.
+ */
+export const lateCommitOfLostMessages = exception(
+  (history, { partition, offset }: LateCommit, { toMs }: Period) => {
+    const rewrite = history.rewriteOf(partition);
+    if (rewrite === undefined || rewrite.atMs > toMs || offset <= rewrite.endOffset) return false;
+    const last = history
+      .all('produced')
+      .findLast((one) => one.atMs < rewrite.atMs && one.partition === partition);
+    return offset <= (last?.offset ?? -1) + 1;
+  },
 );
