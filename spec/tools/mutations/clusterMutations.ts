@@ -57,6 +57,29 @@ export const CLUSTER_MUTATIONS: readonly Mutation[] = [
     spec: SPECS.copiedOffsets,
   },
   {
+    fault: 'a member that takes over a partition forgets that its topic was recreated',
+    edits: [
+      {
+        file: 'lib/consumption/ClaimedPartitions.ts',
+        find: 'const token = tokens.get(key);',
+        replace: `const token = tokens.get(key);
+          if (entry === undefined && this.all.some((one) => one.topic === at.topic)) topic.identity.forgetRecreation();`,
+      },
+    ],
+    spec: SPECS.takenOverAfterRecreation,
+  },
+  {
+    fault: "the stored topic id is not compared with the brokers' id",
+    edits: [
+      {
+        file: 'lib/offsets/StoredTopicIds.ts',
+        find: 'if (id !== null && id !== stored) await this.#mark(topic, id);',
+        replace: '',
+      },
+    ],
+    spec: SPECS.recreatedWhileStopped,
+  },
+  {
     fault: 'offsets in an open transaction are ignored',
     edits: [
       {

@@ -185,6 +185,14 @@ export const SPECS = {
     'offsets/ZookeeperOffsetStore.spec.ts',
     'an offset of a topic that may have been copied is used with a warning, if no topic was ever deleted',
   ),
+  takenOverAfterRecreation: {
+    file: 'integration/offsets/recreatedAndTakenOver.ci.spec.ts',
+    test: 'a member that has noticed a recreation reads a partition that it takes over later from the first message',
+  },
+  recreatedWhileStopped: {
+    file: 'integration/offsets/recreatedOnKraft.ci.spec.ts',
+    test: 'a topic that is recreated on KRaft brokers while its ZooKeeper group is stopped is read from its first message, each time and only once, with offsets in ZooKeeper',
+  },
   stableOffsets: unit(
     'offsets/KafkaOffsetStore.errors.spec.ts',
     'reading offsets from Kafka returns an error at once for an offset in an open transaction, and reads the others',
