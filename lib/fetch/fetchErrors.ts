@@ -1,6 +1,7 @@
 import { ConnectorError } from '../common/errors';
 import type { TopicPartition } from '../common/types';
 import {
+  CORRUPT_MESSAGE,
   INCONSISTENT_TOPIC_ID,
   NOT_LEADER_OR_FOLLOWER,
   TOPIC_AUTHORIZATION_FAILED,
@@ -34,6 +35,11 @@ export function isUnauthorized({ context }: ConnectorError): boolean {
   return context.brokerCode === TOPIC_AUTHORIZATION_FAILED;
 }
 
+/** Returns true if the error means that the broker could not read its own log. */
+export function isCorruptAtBroker({ context }: ConnectorError): boolean {
+  return context.brokerCode === CORRUPT_MESSAGE;
+}
+
 /** Returns the error for a fetch that the broker has rejected as a whole, with a top-level error code. */
 export function fetchFailure(code: number, broker: string): ConnectorError {
   return new ConnectorError(
@@ -48,6 +54,9 @@ export function fetchFailure(code: number, broker: string): ConnectorError {
  * or the broker is starting or stopping), and the partition's leader is then looked up again. For the other codes, the
  * partition's stream throws the error. They also stop the partition, except for a missing permission, which may still
  * be granted.
+ *
+ * None of these errors has a `nextOffset`, because no message is known to be at fault. A broker may even respond with
+ * CORRUPT_MESSAGE for a while, and then serve the same offsets. A loop that skips poison messages would lose good ones.
  */
 export function partitionFailure(
   { topic, partition }: TopicPartition,
@@ -57,22 +66,21 @@ export function partitionFailure(
 ): ConnectorError {
   const at = `${topic}/${partition} at offset ${offset ?? '(not known yet)'} from ${broker}`;
   const context = { topic, partition, broker, brokerCode: code };
-  const skip = offset === null ? context : { ...context, offset, nextOffset: offset + 1 };
+  const withOffset = offset === null ? context : { ...context, offset };
   switch (code) {
     case UNSUPPORTED_COMPRESSION_TYPE:
       return new ConnectorError(
         'CODEC_UNSUPPORTED',
         `the broker does not return the messages of ${at}, because they are compressed with zstd and need Fetch ` +
           'v10. Kafka 2.1 and later support that version, but this broker has not reported it. Check whether a ' +
-          'proxy hides its versions (ApiVersions), or whether that request timed out. Seeking to nextOffset skips ' +
-          'only one message, so the error repeats until the end of the compressed batch',
-        skip,
+          'proxy hides its versions (ApiVersions), or whether that request timed out',
+        withOffset,
       );
     case UNSUPPORTED_VERSION:
       return new ConnectorError(
         'FORMAT_UNSUPPORTED',
         `the broker cannot convert the messages of ${at}`,
-        skip,
+        withOffset,
       );
     case TOPIC_AUTHORIZATION_FAILED:
       return new ConnectorError(

@@ -1,9 +1,8 @@
 import { errorText } from '../common/errorText';
 import { groupBy } from '../common/groupBy';
 import { keyOf, namesOf } from '../common/partitionNames';
-import { isUnauthorized } from '../fetch/fetchErrors';
+import { isCorruptAtBroker, isUnauthorized } from '../fetch/fetchErrors';
 import type { Stall } from '../fetch/StalledPartitions';
-import { CORRUPT_MESSAGE } from '../kafka/protocol/errorCodes';
 import { isTemporary } from '../offsets/OffsetStore';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
@@ -12,20 +11,21 @@ import type { HealthProblemCode, Symptom } from './problems';
 
 const LOADING_ADVICE =
   "Check what the module's top level is waiting for. If loading fails and is retried, the log has the error.";
-const CORRUPT_ADVICE =
-  "Check the broker's log and disk, and move the leadership to another replica. The connector keeps trying. To give up the damaged messages, seek past them.";
 const SLOW_HANDLER_ADVICE =
   'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
+/** A broker's CORRUPT_MESSAGE is retried and may pass, so it is not reported at once like other failed partitions. */
+const CORRUPT_AT_BROKER = {
+  thresholdMs: 5_000,
+  advice:
+    "Check the broker's log and disk, and move the leadership to another replica. The connector keeps trying. To give up the damaged messages, seek past them.",
+};
 
 /**
  * Yields symptoms for the partitions that cannot be fetched. Partitions with the same kind of problem on the same
  * broker share one symptom, because one failed broker affects many partitions.
  */
 export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
-  for (const [subject, alike] of groupBy(
-    stalls,
-    (stall) => `${codeOf(stall)} ${stall.error.context.broker ?? ''}`,
-  )) {
+  for (const [subject, alike] of groupBy(stalls, subjectOf)) {
     const partitions = alike.map(({ partition }) => partition);
     const sinceMs = alike.reduce((first, stall) => Math.min(first, stall.sinceMs), Infinity);
     yield {
@@ -33,21 +33,21 @@ export function* fetchSymptoms(stalls: readonly Stall[]): Generator<Symptom> {
       subject,
       sinceMs,
       cause: alike[0].error,
-      ...(isCorrupt(alike[0]) && { thresholdMs: 5_000, advice: CORRUPT_ADVICE }),
+      ...(isCorruptAtBroker(alike[0].error) && CORRUPT_AT_BROKER),
       partitions,
       message: `${namesOf(partitions)} cannot be read: ${alike[0].error.message}`,
     };
   }
 }
 
-function isCorrupt({ error }: Stall): boolean {
-  return error.context.brokerCode === CORRUPT_MESSAGE;
+function subjectOf(stall: Stall): string {
+  const kind = isCorruptAtBroker(stall.error) ? 'CORRUPT_MESSAGE' : codeOf(stall);
+  return `${kind} ${stall.error.context.broker ?? ''}`;
 }
 
-function codeOf(stall: Stall): HealthProblemCode {
-  const { error, isEmpty } = stall;
+function codeOf({ error, isEmpty }: Stall): HealthProblemCode {
   if (isEmpty) return 'FETCH_EMPTY';
-  if (isUnauthorized(error) || isCorrupt(stall)) return 'PARTITION_FAILED';
+  if (isUnauthorized(error) || isCorruptAtBroker(error)) return 'PARTITION_FAILED';
   return error.context.partition === undefined ? 'BROKER_UNREACHABLE' : 'NO_LEADER';
 }
 

@@ -13,6 +13,9 @@ export class CustomCodecError extends Error {
   override readonly name = 'CustomCodecError';
 }
 
+/** Thrown if the application's decompression function has returned something other than bytes, which no data explains. */
+export class CodecResultError extends CustomCodecError {}
+
 /**
  * Wraps an application's decompression function, so that a clear error is thrown if the function throws or returns
  * anything other than bytes.
@@ -39,17 +42,17 @@ function callCodec(name: CodecName, codec: Decompressor, compressed: Buffer, max
   }
 }
 
-function invalidResult(name: CodecName, result: unknown): CustomCodecError {
+function invalidResult(name: CodecName, result: unknown): CodecResultError {
   const { then } = Object(result) as { then?: unknown };
   if (typeof then !== 'function') {
-    return new CustomCodecError(
+    return new CodecResultError(
       `the application's ${name} codec returned ${shownValue(result)} instead of a Uint8Array`,
     );
   }
   // The application's function has wrongly returned a Promise. If that Promise rejects, ignore the rejection, because
   // an unhandled rejection would terminate the process.
   Promise.resolve(result).catch(() => undefined);
-  return new CustomCodecError(
+  return new CodecResultError(
     `the application's ${name} codec returned a Promise; it must return a Uint8Array synchronously`,
   );
 }

@@ -25,3 +25,9 @@ export class MessageReadError extends Error {
     this.lastOffset = lastOffset;
   }
 }
+
+/**
+ * Thrown if the decompressor is at fault, and not the messages. It would fail for all others too, so the application is
+ * not told how to skip them.
+ */
+export class DecompressorError extends MessageReadError {}

@@ -1,8 +1,8 @@
 import { errorText } from '../../common/errorText';
 import { codecName, inflaterOf, isTooLarge, type Codecs } from '../compression/codecs';
-import { CustomCodecError } from '../compression/customCodec';
+import { CodecResultError, CustomCodecError } from '../compression/customCodec';
 import type { Allocate } from '../compression/outputBuffer';
-import { MessageReadError } from './MessageReadError';
+import { DecompressorError, MessageReadError } from './MessageReadError';
 
 /** The memory accounting for the decompressed batch that a cursor is reading. */
 export interface SetMemory {
@@ -56,6 +56,14 @@ export function inflateSet(
       const why = `the decompressed set exceeds the limit of ${maxBytes} bytes`;
       throw readError(header, 'MESSAGE_TOO_LARGE', why, error);
     }
+    if (error instanceof CodecResultError)
+      throw new DecompressorError(
+        'DECODE_FAILED',
+        error.message,
+        header.firstOffset,
+        header.lastOffset,
+        error,
+      );
     if (error instanceof CustomCodecError)
       throw readError(header, 'DECODE_FAILED', error.message, error.cause ?? error);
     throw readError(

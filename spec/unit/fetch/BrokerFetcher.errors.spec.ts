@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import {
-  CORRUPT_MESSAGE,
   TOPIC_AUTHORIZATION_FAILED,
   UNSUPPORTED_COMPRESSION_TYPE,
+  UNSUPPORTED_VERSION,
 } from '../../../lib/kafka/protocol/errorCodes';
 import { waitFor } from '../../support/waitFor';
 import { APPEND_TIME, damaged, entry, messageSet, wrapper } from '../kafka/support/encodeMessageSet';
@@ -172,7 +172,7 @@ describe('BrokerFetcher, damaged messages', () => {
 describe("BrokerFetcher, a partition's error", () => {
   it.each([
     ['CODEC_UNSUPPORTED', UNSUPPORTED_COMPRESSION_TYPE],
-    ['MESSAGE_CORRUPT', CORRUPT_MESSAGE],
+    ['FORMAT_UNSUPPORTED', UNSUPPORTED_VERSION],
   ])('stops that partition with one %s, while the others continue', async (code, errorCode) => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker);
@@ -347,7 +347,7 @@ describe('BrokerFetcher, missing positions', () => {
     await until('it to be returned', () => t.returned.length > 0);
     info.bind(t.leader.topic); // its next leader may reset it again
     expect([t.returned, info.fetch.status]).toEqual([[info], 'valid']);
-    expect(broker.listed).toHaveLength(1);
+    expect(broker.listed).toHaveLength(3); // the start and the end of the log, and one new position
   });
 
   it('ignores a position that was looked up before a seek', async () => {

@@ -5,7 +5,7 @@ const AT = { topic: 'orders', partition: 3 };
 
 describe('partitionFailure', () => {
   it.each([
-    [2, 'MESSAGE_CORRUPT', false],
+    [2, 'BROKER_UNREACHABLE', true],
     [76, 'CODEC_UNSUPPORTED', false],
     [35, 'FORMAT_UNSUPPORTED', false],
     [29, 'BROKER_ERROR', false],
@@ -20,10 +20,10 @@ describe('partitionFailure', () => {
     expect(error.message).toMatch(/orders\/3 .*7.*host:9092/);
   });
 
-  it('says how to skip a message, if that is possible', () => {
-    expect(partitionFailure(AT, 7, 76, 'host:9092').context).toMatchObject({ offset: 7, nextOffset: 8 });
-    expect(partitionFailure(AT, 7, 29, 'host:9092').context).not.toHaveProperty('nextOffset');
-    expect(partitionFailure(AT, null, 76, 'host:9092').context).not.toHaveProperty('nextOffset');
+  it.each([2, 29, 35, 76])('does not offer to skip a message after %i', (brokerCode) => {
+    const { context, message } = partitionFailure(AT, 7, brokerCode, 'host:9092');
+    expect(context).not.toHaveProperty('nextOffset');
+    expect(message).not.toContain('nextOffset');
   });
 });
 

@@ -165,7 +165,7 @@ describe('client.rack', () => {
     t.start(1);
     expect(await received(t, 5)).toEqual(offsets(9).slice(4));
     expect(t.recorded.map(([event]) => event)).toEqual(['fetch:failed', 'offset:reset']);
-    expect([leader.listed, follower.listed]).toEqual([['t12/0'], []]);
+    expect([leader.listed, follower.listed]).toEqual([['t12/0', 't12/0'], []]);
   });
 
   it('returns to the leader if the replica dies, without losing or repeating a message', async () => {
