@@ -78,7 +78,10 @@ export class LagHistory {
       states.set(key, { topic: row.topic, isSubscribed, position: positionOf(row, reading) });
     }
     const round = { atMs, hasMembers, partitions: states, givenIntervalMs: this.#givenIntervalMs };
-    const judgement = state === 'Unknown' ? undefined : judge(past?.judgement, round);
+    // A verdict needs the list of members. The exception is a stopped group whose offsets can still be read, because its
+    // next commit will show that it runs again.
+    const canJudge = state !== 'Unknown' || (past?.judgement?.verdict === 'stopped' && lag !== null);
+    const judgement = canJudge ? judge(past?.judgement, round) : undefined;
 
     const series = new Map<string, Samples>();
     const trendAt = (key: string, value: number | null): number | null => {

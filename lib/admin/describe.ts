@@ -340,6 +340,9 @@ function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['
   if (isUnderWay(phase) && readsThrough(phase) === null && hasMembers) return 'Rebalancing';
   if (kafka !== null && kafka.members.length > 0 && kindOf(record) !== 'zookeeper')
     return kafka.state === 'Stable' ? 'Stable' : 'Rebalancing';
+  // The coordinator knows the members of its own groups, so their state is known even while ZooKeeper is unreachable.
+  if (record.hasNodes === null && kafka?.isManaged === true && kindOf(record) === 'coordinator')
+    return 'Empty';
   if (zookeeper === null || !hasMembers || hasMoved(phase)) return errors.length === 0 ? 'Empty' : 'Unknown';
   if (ConnectorError.is(zookeeper.subscribed)) return 'Unknown';
   const owned = new Set(zookeeper.owned.map(keyOf));
@@ -408,18 +411,31 @@ function errorsOf(
 }
 
 /**
+ * True if messages are piling up for a stopped group, which may have crashed before it was first polled. A group whose
+ * offsets are outside the log does not count, because it has most likely been abandoned.
+ */
+export function isPilingUp({ verdict, trend, outOfRange }: GroupSummary): boolean {
+  return verdict === 'stopped' && (trend ?? 0) > 0 && outOfRange === 0;
+}
+
+/**
  * Compares two groups so that the one in worse condition sorts first. The main criteria are, in this order:
  *
- * 1. A group with an out-of-range offset comes first, because it has lost messages.
- * 2. The worse `verdict` comes first.
+ * 1. A group with an out-of-range offset comes first, because it has lost messages. If it is stopped, it only comes
+ *    before other stopped groups.
+ * 2. The worse `verdict` comes first. A stopped group for which messages pile up follows the groups that are `behind`.
  * 3. The larger lag comes first. An unknown lag comes first if the group has members, and last if it is empty.
  */
 export function worstFirst(a: GroupSummary, b: GroupSummary): number {
-  const placeOf = ({ verdict }: GroupSummary): number => VERDICTS.indexOf(verdict ?? 'unknown');
+  const isLosing = ({ outOfRange, verdict }: GroupSummary): boolean =>
+    outOfRange > 0 && verdict !== 'stopped';
+  const placeOf = (group: GroupSummary): number =>
+    isPilingUp(group) ? VERDICTS.indexOf('behind') + 0.5 : VERDICTS.indexOf(group.verdict ?? 'unknown');
   const rankOf = ({ lag, state }: GroupSummary): number => lag ?? (state === 'Empty' ? -1 : Number.MAX_VALUE);
   return (
-    Math.sign(b.outOfRange) - Math.sign(a.outOfRange) ||
+    Number(isLosing(b)) - Number(isLosing(a)) ||
     placeOf(a) - placeOf(b) ||
+    Math.sign(b.outOfRange) - Math.sign(a.outOfRange) ||
     rankOf(b) - rankOf(a) ||
     (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0) ||
     (a.group < b.group ? -1 : 1)

@@ -1,10 +1,13 @@
+import type { MetadataCache } from '../cluster/MetadataCache';
 import { ConnectorError } from '../common/errors';
 import { messagesOf, orError, orNull } from '../common/orError';
+import { keyOf } from '../common/partitionNames';
 import { WorkSlice } from '../common/WorkSlice';
 import type { ClusterAccess } from './cluster/ClusterAccess';
+import { leaderOf } from './cluster/logOffsets';
 import { describeAll, type Reading, type Readings } from './describe';
 import { readAllGroups, subscribedTopics, type GroupRecord } from './groups/readGroups';
-import type { GroupFilter, OffsetsStorage, Verification } from './types';
+import type { GroupFilter, OffsetsStorage, PartitionDescription, Verification } from './types';
 import { verificationOf } from './verify';
 
 /**
@@ -19,6 +22,11 @@ export interface GroupReport extends Reading {
   /** The topics that the group has offsets or partitions in, or subscribes to, sorted. */
   readonly topics: readonly string[];
   /**
+   * The deleted topics that the group still has offsets for. If a topic was recreated with fewer partitions, the missing
+   * ones are listed as `topic/partition`. None of them causes an entry in `description.errors`.
+   */
+  readonly deleted: readonly string[];
+  /**
    * `sources` lists the servers that returned data about the group: ZooKeeper, the coordinator or the partition
    * leaders. `silent` lists the servers whose data is missing, probably because a request failed.
    */
@@ -31,8 +39,8 @@ export interface Survey extends Readings {
   /** When the poll began, in milliseconds since the Unix epoch. */
   readonly atMs: number;
   readonly reports: readonly GroupReport[];
-  /** The number of brokers. If the brokers are unreachable, this is null and `partitionCounts` is empty. */
-  readonly brokers: number | null;
+  /** The number of brokers. If none is reachable, this is the error, and `partitionCounts` is empty. */
+  readonly brokers: number | ConnectorError;
   readonly partitionCounts: ReadonlyMap<string, number>;
 }
 
@@ -55,12 +63,18 @@ export async function surveyGroups(access: ClusterAccess, filter: GroupFilter): 
     );
   }
   const metadata = orNull(access.metadata);
+  const rows = reports.flatMap(({ description }) => description.partitions);
   return {
     atMs,
     reports,
     unlisted,
-    errors: [...new Set([...errors, ...reports.flatMap(({ description }) => description.errors)])],
-    brokers: metadata && access.cluster.brokers.advertised.length,
+    errors: [
+      ...new Set([
+        ...withoutDeleted(errors, rows, metadata),
+        ...reports.flatMap(({ description }) => description.errors),
+      ]),
+    ],
+    brokers: ConnectorError.is(access.metadata) ? access.metadata : access.cluster.brokers.advertised.length,
     partitionCounts: new Map(metadata?.topics.map((topic) => [topic, metadata.partitionsOf(topic).length])),
   };
 }
@@ -72,14 +86,19 @@ async function reportOf(
   failed: readonly Source[],
 ): Promise<GroupReport> {
   const { description } = reading;
-  const { partitions, errors } = description;
+  const { partitions } = description;
+  const metadata = orNull(access.metadata);
+  const errors = withoutDeleted(description.errors, partitions, metadata);
+  const deleted = partitions
+    .filter((row) => isDeleted(row, metadata))
+    .map((row) => (metadata?.hasTopic(row.topic) === true ? keyOf(row) : row.topic));
   const sources: Source[] = [];
   if (record.zookeeper !== null) sources.push('zookeeper');
   if (record.kafka !== null) sources.push('kafka');
   if (partitions.some(({ logEndOffset }) => logEndOffset !== null)) sources.push('logs');
   // Check whether any of the group's partitions still exists. If one does and no end offset was returned, the partition
   // leaders have probably failed to answer.
-  const hasLogs = partitions.some((at) => orNull(access.metadata)?.has(at) !== false);
+  const hasLogs = partitions.some((at) => metadata?.has(at) !== false);
   const verification = await orError(verificationOf(access, record));
   const topics = [...new Set([...partitions.map(({ topic }) => topic), ...subscribedTopics(record)])].sort();
   return {
@@ -87,7 +106,32 @@ async function reportOf(
     description: { ...description, errors: [...new Set([...errors, ...messagesOf([verification])])] },
     verification: ConnectorError.is(verification) ? { assignor: null, findings: [] } : verification,
     topics,
+    deleted: [...new Set(deleted)],
     sources,
     silent: [...failed, ...(hasLogs ? (['logs'] as const) : [])].filter((one) => !sources.includes(one)),
   };
+}
+
+/**
+ * True if the brokers no longer list the partition. They also omit a topic that the client may not describe, so a
+ * partition that a live member owns is not taken for deleted.
+ */
+function isDeleted(row: PartitionDescription, metadata: MetadataCache | null): boolean {
+  const hasLiveOwner = row.owner !== null && !row.marks.includes('stale-owner');
+  return metadata?.has(row) === false && metadata.errorOf(row.topic) === null && !hasLiveOwner;
+}
+
+/**
+ * Removes the errors which say that a deleted partition does not exist. They last as long as a group keeps its offsets,
+ * so they would hide the errors of a real outage.
+ */
+function withoutDeleted(
+  errors: readonly string[],
+  rows: readonly PartitionDescription[],
+  metadata: MetadataCache | null,
+): readonly string[] {
+  if (metadata === null) return errors;
+  const deleted = rows.filter((row) => isDeleted(row, metadata));
+  const expected = new Set(messagesOf(deleted.map((row) => leaderOf(metadata, row))));
+  return errors.filter((error) => !expected.has(error));
 }

@@ -70,12 +70,12 @@ it('tells a stopped group from one that commits, and says when it has caught up'
 
   produce(1_500);
   await commit('billing', 1_510);
-  await expectTexts(cells('lag'), ['0', '1,500']);
-  await expectTexts(groupLinks(), ['billing', 'shipping']);
-  await expectTexts(cells('catch-up'), [/^Caught up/, /^Stopped \+\S+\/s$/]);
-  await cells('curve').last().getByRole('img', { name: 'to 1.5K' }).waitFor();
+  await expectTexts(cells('lag'), ['1,500', '0']);
+  await expectTexts(groupLinks(), ['shipping', 'billing']);
+  await expectTexts(cells('catch-up'), [/^Stopped \+\S+\/s$/, /^Caught up/]);
+  await cells('curve').first().getByRole('img', { name: 'to 1.5K' }).waitFor();
 
-  await groupLinks().last().click();
+  await groupLinks().first().click();
   await page.locator('.chart[aria-label*="to 1.5K"] canvas').waitFor();
   await expectTexts(cells('offset'), ['10']);
   await expectTexts(cells('log-end'), ['1,510']);

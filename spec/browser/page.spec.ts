@@ -54,10 +54,10 @@ describe('the list', () => {
     monitor.show(exampleGroups(), ['broker 2 is silent']);
     await expectTexts(page.locator('tbody tr'), [
       /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Stalled \+\d+\/s 3 Stable$/,
+      'archive ZooKeeper · audit-log 55,000 11 min Stopped +4.7/s 0 Empty',
       /^search-index ZooKeeper · products, prices [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
       /^shipping migration: coordinator .* \d s Keeping up 6 Stable$/,
       'notifications Coordinator · orders, refunds, shipments 0 0 s Caught up 2 Stable',
-      'archive ZooKeeper · audit-log 55,000 11 min Stopped +4.7/s 0 Empty',
     ]);
     await page.getByText('Some figures are missing or old.').click();
     await page.getByText('broker 2 is silent').waitFor();
@@ -75,6 +75,53 @@ describe('the list', () => {
       '≥ 0 s',
       'No known lag',
     ]);
+  });
+
+  it('gives the age of its oldest figures, and all ages advance without a connection', async () => {
+    await page.clock.install();
+    const old = madeUpGroup('old', { summary: { staleSinceMs: Date.now() - 600_000 } });
+    await open([madeUpGroup('new'), old]);
+    const ages = page.locator('.freshness, .badge');
+    await expectTexts(ages, ['Partly live up to 10 min old', '10 min old']);
+    await page.route('**/events', (route) => route.abort());
+    await page.clock.fastForward('05:00');
+    await expectTexts(ages, ['Offline up to 15 min old', '15 min old']);
+    await page.getByText('What you see is up to 15 min old.').waitFor();
+
+    await page.unrouteAll();
+    await groupLinks().last().click();
+    await expectTexts(ages, ['Not live 10 min old', '10 min old']);
+  });
+
+  it('does not say that there are no groups while it cannot list them', async () => {
+    monitor.show([], ['ZooKeeper is silent']);
+    await page.goto(monitor.url);
+    await expectTexts(page.locator('.empty strong'), ['The groups cannot be listed now.']);
+    monitor.show([]);
+    await expectTexts(page.locator('.empty strong'), ['There are no consumer groups to show yet.']);
+  });
+
+  it('offers the hidden groups if only they match the search', async () => {
+    await open(exampleGroups(), '?hide=stopped');
+    await page.getByRole('searchbox').fill('arch audit');
+    await page.getByText('Only stopped groups match, and they are hidden.').waitFor();
+    await page.getByRole('link', { name: 'Show 1 stopped group' }).click();
+    await expectTexts(groupLinks(), ['archive']);
+  });
+
+  it('has the same search, order and filter after a visit to a group', async () => {
+    const before = '?search=ship&sort=-lag&hide=stopped';
+    await open(exampleGroups(), before);
+    await groupLinks().first().click();
+    await page.getByRole('link', { name: 'Partitions' }).click();
+    await page.getByRole('link', { name: 'All groups' }).click();
+    await expectTexts(groupLinks(), ['shipping', 'notifications']);
+    expect(query()).toBe(before);
+  });
+
+  it('puts a name without visible characters in quotes', async () => {
+    await open(groupsOf([' ', '\u200B', 'a b']));
+    await expectTexts(groupLinks(), ['" "', '"\u200B"', 'a b']);
   });
 
   it('tells a group that waits for its next commit from one that is stalled', async () => {
@@ -199,6 +246,18 @@ describe('a group', () => {
     expect(query()).toBe('?group=g&search=m-1');
   });
 
+  it.each([
+    ['2024', ['2024 0', '2024 1']],
+    ['2024 1', ['2024 1']],
+    ['1999', ['log-1999 0']],
+    ['wide-', ['wide 0', 'wide 1']],
+    ['1', ['2024 1', 'wide 1']],
+  ])('finds its partitions by the search "%s"', async (search, found) => {
+    await open([madeUpGroup('g', { topics: { 2024: 2, 'log-1999': 1, wide: 2 } })], '?group=g');
+    await page.getByRole('searchbox').fill(search);
+    await expectTexts(cells('subject'), found);
+  });
+
   it('marks members that are away, and classic ones in a group of the new protocol', async () => {
     const groupOf = (protocol: 'classic' | 'consumer'): GroupView => {
       const view = madeUpGroup('g', { members: ['a', 'b', 'c'], summary: { protocol } });
@@ -281,8 +340,24 @@ describe('the keyboard', () => {
     expect(query()).toBe('?search=group');
   });
 
+  it('holds the rows only for a while, and says so at any width', async () => {
+    const hint = page.getByText('Sorting waits while you move in the table.');
+    await page.setViewportSize({ width: 400, height: 700 });
+    await page.clock.install();
+    await open(groupsOf(['a', 'b']));
+    await page.keyboard.type('/');
+    await tabToRow(1);
+    monitor.show(groupsOf(['b', 'a']));
+    await hint.waitFor();
+    expect(await textsOf(groupLinks())).toEqual(['a', 'b']);
+    await page.clock.runFor(11_000);
+    await expectTexts(groupLinks(), ['b', 'a']);
+    expect([await textsOf(focused()), await hint.count()]).toEqual([['a'], 0]);
+  });
+
   it('stays on the owner of the same partition when another one becomes the worst', async () => {
     const group = madeUpGroup('g', { topics: { t: 2 }, members: ['a', 'b'], lagOf: (_, n) => 7 * n });
+    await page.clock.install();
     await open([madeUpGroup('g', { topics: { t: 2 }, members: ['a', 'b'] })], '?group=g');
     await page.keyboard.type('/');
     await tabToRow(1);
@@ -290,8 +365,9 @@ describe('the keyboard', () => {
     await expectTexts(cells('lag'), ['0', '7']);
     expect(await textsOf(focused())).toEqual(['a']);
 
-    await page.keyboard.type('/t');
+    await page.clock.runFor(11_000);
     await expectTexts(cells('subject'), ['t 1', 't 0']);
+    expect(await textsOf(focused())).toEqual(['a']);
   });
 
   it('holds the rows in place, and adds one, when the stores of a partition begin to differ', async () => {
@@ -334,14 +410,41 @@ it('keeps the scroll position when the rows change their order', async () => {
 it.each(['', '?group='])('fits on a phone, also with long names (/%s)', async (start) => {
   const long = 'x'.repeat(200);
   const findings = [{ code: 'unowned', message: long, command: long } as const];
+  const summary = { deleted: [long], staleSinceMs: Date.now() - 600_000 };
   await page.setViewportSize({ width: 320, height: 600 });
   await open(
-    [madeUpGroup(long, { topics: { [long]: 3 }, members: [long], lagOf: () => 1e9, findings })],
+    [
+      madeUpGroup(long, { topics: { [long]: 3 }, members: [long], lagOf: () => 1e9, findings, summary }),
+      madeUpGroup('current'),
+    ],
     start && start + long,
   );
   const beyondTheEdge = `[...document.querySelectorAll('body *:not(thead *, .u-cursor-x)')]
     .filter((element) => element.getBoundingClientRect().right > 320).map((element) => element.outerHTML.slice(0, 80))`;
   expect(await page.evaluate(beyondTheEdge)).toEqual([]);
+});
+
+it("opens a group from anywhere in its row on a phone, and drops the chart's readout on leaving it", async () => {
+  const readout = region('Lag, last hour').locator('.legend > span').first();
+  await page.setViewportSize({ width: 390, height: 900 });
+  await open(groupsOf(['a', 'b'], 5));
+  const lag = await cells('lag').first().boundingBox();
+  await page.mouse.click((lag?.x ?? 0) + 5, (lag?.y ?? 0) + 5);
+  await expectTexts(page.locator('h1'), ['a']);
+
+  // A tap sends `mouseenter` and `mousemove`, but no `mouseleave`.
+  const plot = page.locator('.u-over');
+  const { x = 0, y = 0 } = (await plot.boundingBox()) ?? {};
+  await plot.dispatchEvent('mouseenter');
+  await plot.dispatchEvent('mousemove', { clientX: x + 50, clientY: y + 50, movementX: 1 });
+  await expectTexts(readout, [/^15 at /]);
+  expect(
+    await page.evaluate(`getComputedStyle(document.querySelector('.u-cursor-x')).borderRightStyle`),
+  ).toBe('solid');
+  await page.getByRole('link', { name: 'All groups' }).click();
+  await groupLinks().last().click();
+  await plot.waitFor();
+  expect(await textsOf(readout)).toEqual(['']);
 });
 
 it('follows the color scheme, also in the chart', async () => {

@@ -76,7 +76,7 @@ export class RunningMonitor implements AsyncDisposable {
       received,
       until,
       untilGroup: async (isRight = () => true) =>
-        (await until('group', (view) => view.exists && isRight(view))) as GroupView,
+        (await until('group', (view) => view.exists === true && isRight(view))) as GroupView,
       [Symbol.dispose]: () => response.destroy(),
     };
   }

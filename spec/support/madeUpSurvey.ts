@@ -42,6 +42,7 @@ export function report(fields: Partial<GroupDescription>, sources: Partial<Group
     description,
     verification,
     topics: ['t'],
+    deleted: [],
     unsubscribed: [],
     isPartial: false,
     emptyLogs: new Set(),

@@ -21,7 +21,8 @@ export class Board {
   #firstRoundMs: MonotonicMs | undefined;
   /** The result of the last successful reading of the cluster, or null before the first one. */
   #round: Round | null = null;
-  #failure: string | null = null;
+  /** Why the latest poll reached no broker, or null if it reached one. */
+  #failure: ConnectorError | null = null;
 
   constructor(setup: Pick<Status, 'cluster' | 'intervalMs'>) {
     this.#setup = setup;
@@ -29,7 +30,7 @@ export class Board {
 
   update(result: Survey | ConnectorError): void {
     if (ConnectorError.is(result)) {
-      this.#failure = withOptionNames(result.message);
+      this.#failure = result;
       for (const group of this.#groups.values()) group.interrupt();
       return;
     }
@@ -46,7 +47,8 @@ export class Board {
     for (const [name, report] of reports)
       if (!this.#groups.has(name)) this.#groups.set(name, new TrackedGroup(report, round));
     this.#round = round;
-    this.#failure = null;
+    // ZooKeeper alone cannot tell any group's lag, so the page treats the loss of all brokers as a failed poll.
+    this.#failure = ConnectorError.is(result.brokers) ? result.brokers : null;
   }
 
   status(): Status {
@@ -55,7 +57,7 @@ export class Board {
       ...this.#setup,
       nowMs: Date.now(),
       readAtMs: survey?.atMs ?? null,
-      failure: this.#failure,
+      failure: this.#failure && withOptionNames(this.#failure.message),
       errors: shownErrors(survey?.errors ?? []),
     };
   }
@@ -70,6 +72,7 @@ export class Board {
 
   groupView(name: string): Events['group'] | null {
     if (this.#round === null) return null;
-    return this.#groups.get(name)?.view(this.#round) ?? { exists: false };
+    const isListComplete = this.#failure === null && this.#round.survey.unlisted.length === 0;
+    return this.#groups.get(name)?.view(this.#round) ?? { exists: isListComplete ? false : null };
   }
 }

@@ -1,4 +1,4 @@
-import { summaryOf } from '../../admin/describe';
+import { isPilingUp, summaryOf } from '../../admin/describe';
 import type { GroupReport, Source, Survey } from '../../admin/survey';
 import type { GroupDescription, GroupSummary, PartitionDescription, PartitionMark } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
@@ -74,7 +74,7 @@ export class TrackedGroup {
   }
 
   row(): GroupRow {
-    const { description, verification, topics } = this.#report;
+    const { description, verification, topics, deleted } = this.#report;
     const unsubscribed = this.#report.unsubscribed ?? [];
     const wanted = description.partitions.filter(({ topic }) => !unsubscribed.includes(topic));
     const marked = (mark: PartitionMark): number =>
@@ -82,8 +82,10 @@ export class TrackedGroup {
     return {
       ...summaryOf(description),
       topics,
-      unsubscribed,
+      unsubscribed: unsubscribed.filter((topic) => !deleted.includes(topic)),
+      deleted,
       isKeepingUp: description.verdict === 'keeping-up',
+      isPilingUp: isPilingUp(description),
       catchUpSeconds: catchUpSeconds(description),
       unowned: marked('unowned'),
       stalled: marked('standing-still'),

@@ -2,6 +2,7 @@ import { VERDICTS } from '../../admin/judge';
 import type { Survey } from '../../admin/survey';
 import type { GroupDescription } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
+import { orNull } from '../../common/orError';
 import { keyOf } from '../../common/partitionNames';
 
 /**
@@ -61,7 +62,7 @@ export function metricsOf(survey: Survey | null): string {
 function addCluster(add: Add, { atMs, errors, brokers, partitionCounts, reports }: Survey): void {
   add('zkconsumer_errors', '', errors.length);
   add('zkconsumer_read_timestamp_seconds', '', atMs / 1000);
-  add('kafka_brokers', '', brokers);
+  add('kafka_brokers', '', orNull(brokers));
   for (const [topic, count] of partitionCounts) add('kafka_topic_partitions', labelsOf({ topic }), count);
   const rows = reports.flatMap(({ description }) => description.partitions);
   for (const [{ topic, partition, logEndOffset }] of groupBy(rows, keyOf).values())

@@ -39,7 +39,7 @@ export interface Status {
    * filter.
    */
   readonly cluster: string;
-  /** The error message if the last attempt to read the cluster failed completely, and otherwise null. */
+  /** The error message if the last attempt to read the cluster reached no broker, and otherwise null. */
   readonly failure: string | null;
   /** The errors that left some data missing or stale when the cluster was last read. At most 20 are listed. */
   readonly errors: readonly string[];
@@ -62,11 +62,15 @@ export interface GroupRow extends GroupSummary {
   readonly topics: readonly string[];
   /** The topics that a running group has offsets in, but that no member subscribes to. */
   readonly unsubscribed: readonly string[];
+  /** The deleted topics, or single partitions as `topic/partition`, that the group still has offsets for. */
+  readonly deleted: readonly string[];
   /**
    * True if the group keeps up, so that its lag consists only of the messages that arrived since its last commit.
    * `trend` is meaningless in that case.
    */
   readonly isKeepingUp: boolean;
+  /** True if the group is stopped, its lag grows, and its offsets are inside the log. */
+  readonly isPilingUp: boolean;
   /**
    * The estimated seconds until the lag reaches 0, at the current `trend`. It is 0 if there is no lag. It is null if
    * the group has lag and is not catching up.
@@ -84,12 +88,12 @@ export interface GroupRow extends GroupSummary {
   readonly curve: Sparkline;
 }
 
-/** True if the group has a problem that the page shows in red. */
+/** True if the group is not stopped, and has a problem that the page shows in red. */
 export function needsHelp({ verdict, outOfRange, unowned, state }: GroupRow): boolean {
   return (
     verdict === 'stalled' ||
     verdict === 'falling-behind' ||
-    outOfRange > 0 ||
+    (outOfRange > 0 && verdict !== 'stopped') ||
     (unowned > 0 && state === 'Stable')
   );
 }
@@ -173,11 +177,12 @@ export interface GroupView {
 }
 
 /**
- * Sent instead of a `GroupView` if the group does not exist. The event stream stays open, and sends the group once it
+ * Sent instead of a `GroupView` if the group was not found. The event stream stays open, and sends the group once it
  * appears.
  */
 export interface MissingGroup {
-  readonly exists: false;
+  /** Null if the group may exist, because some groups could not be listed. */
+  readonly exists: false | null;
 }
 
 /**

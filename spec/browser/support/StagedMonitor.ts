@@ -57,7 +57,7 @@ export class StagedMonitor implements AsyncDisposable {
   /** Ends a round, with the groups in this order. */
   show(groups: readonly GroupView[], errors: readonly string[] = []): void {
     this.#board.groups = groups;
-    const nothing = { reports: [], unlisted: [], brokers: null, partitionCounts: new Map<string, number>() };
+    const nothing = { reports: [], unlisted: [], brokers: 1, partitionCounts: new Map<string, number>() };
     this.#server.publish({ ...nothing, atMs: Date.now(), errors });
   }
 

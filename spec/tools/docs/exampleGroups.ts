@@ -32,6 +32,12 @@ export function exampleGroups(): GroupView[] {
         },
       ],
     }),
+    madeUpGroup('archive', {
+      topics: { 'audit-log': 2 },
+      members: [],
+      lagOf: (time) => 19_000 + 8_500 * time,
+      summary: { kind: 'zookeeper' },
+    }),
     madeUpGroup('search-index', {
       topics: { products: 8, prices: 8 },
       members: numbered('indexer', 4),
@@ -49,12 +55,6 @@ export function exampleGroups(): GroupView[] {
       members: numbered('mailer', 2),
       lagOf: (time, n) => 9 * (ripple(time, n) - 1) * (1 - time ** 30),
       summary: { protocol: 'consumer' },
-    }),
-    madeUpGroup('archive', {
-      topics: { 'audit-log': 2 },
-      members: [],
-      lagOf: (time) => 19_000 + 8_500 * time,
-      summary: { kind: 'zookeeper' },
     }),
   ];
 }

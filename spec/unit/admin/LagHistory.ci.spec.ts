@@ -167,6 +167,15 @@ it.each<[string, GroupReport[], Verdict[]]>([
     [round(1, 5, EMPTY), round(null, 5, { ...EMPTY, state: 'Unknown' }), round(1, 5, EMPTY)],
     ['stopped', 'unknown', 'stopped'],
   ],
+  [
+    'is stopped, and commits again while its members cannot be read',
+    [
+      round(1, 5, EMPTY),
+      round(1, 5, { ...EMPTY, state: 'Unknown' }),
+      round(5, 5, { ...EMPTY, state: 'Unknown' }),
+    ],
+    ['stopped', 'stopped', 'keeping-up'],
+  ],
 ])('judges a group that %s', (_, rounds, verdicts) => {
   const history = new LagHistory();
   expect(rounds.map((one, n) => history.ofGroup(one, n * 900_000).verdict)).toEqual(verdicts);

@@ -1,4 +1,4 @@
-import { queryOf, routeOf, urlOf, withSearch, type Route } from './route';
+import { queryOf, routeOf, routeTo, urlOf, withSearch, type Route } from './route';
 
 /** The scroll position and focus that the user had in a view, to be restored on going back. */
 interface Place {
@@ -10,6 +10,7 @@ interface Place {
 /** Handles link clicks and the browser's history without reloading the page, and keeps the URL up to date. */
 export class Navigation {
   #route = routeOf(location.search);
+  #listRoute = routeTo(null);
   /** The saved scroll position and focus of each visited view, keyed by its query string. */
   readonly #places = new Map<string, Place>();
   /**
@@ -52,6 +53,11 @@ export class Navigation {
     return this.#route;
   }
 
+  /** The list of groups as the user last left it, with its search, filter, order and page. */
+  get listRoute(): Route {
+    return this.#listRoute;
+  }
+
   /**
    * Call this when the view has been rendered with data. The first call after a navigation sets the focus and scroll
    * position.
@@ -62,6 +68,7 @@ export class Navigation {
   }
 
   #leave(): void {
+    if (this.#route.group === null) this.#listRoute = this.#route;
     if (this.#arrival !== null) return;
     const link = document.activeElement?.getAttribute('href') ?? null;
     this.#places.set(queryOf(this.#route), { scrollY: window.scrollY, link });

@@ -1,7 +1,7 @@
 import type { GroupRow } from '../views';
 import { h, type Child } from './dom/markup';
 import { patch } from './dom/patch';
-import { groupOutline, groupTitle, groupView, missingGroup } from './group/groupView';
+import { groupOutline, groupTitle, groupView, missingGroup, unlistedGroup } from './group/groupView';
 import { LagChart } from './group/LagChart';
 import { rowKeyOf, type Partition } from './group/partitions';
 import { GROUPS_TITLE, groupsView } from './groups/groupsView';
@@ -11,7 +11,7 @@ import { Figures } from './live/Figures';
 import { header, warnings } from './live/header';
 import { Navigation } from './Navigation';
 import { sorted } from './parts/sorting';
-import { SteadyOrder } from './parts/SteadyOrder';
+import { heldOrderHint, SteadyOrder } from './parts/SteadyOrder';
 import { emptyState } from './parts/text';
 
 /** Renders the view that the URL selects, with the latest data. */
@@ -29,7 +29,7 @@ export class Page {
     this.#root = root;
     this.#content.className = 'stack';
     this.#draw();
-    setInterval(() => this.#drawFrame(), 1_000);
+    setInterval(() => this.#refresh(), 1_000);
   }
 
   #follow(): Feed {
@@ -37,7 +37,7 @@ export class Page {
       const { hasView } = this.#figures;
       this.#figures.take(event);
       if (event.name === 'groups' || event.name === 'group' || !hasView) this.#draw();
-      else this.#drawFrame();
+      else this.#refresh();
     });
   }
 
@@ -46,8 +46,22 @@ export class Page {
       this.#feed.end();
       this.#figures.turnTo(this.#navigation.route.group);
       this.#feed = this.#follow();
+      this.#chart.hidePointer();
     }
     this.#draw();
+  }
+
+  /**
+   * Updates what changes without new data. That is normally just the age in the header. But old figures show their age
+   * in the content too, and rows that are held in place must move when the user has stopped aiming at them.
+   */
+  #refresh(): void {
+    if (this.#figures.condition === 'live' && !this.#isOrderHeld) this.#drawFrame();
+    else this.#draw();
+  }
+
+  get #isOrderHeld(): boolean {
+    return this.#groupOrder.isHolding || this.#partitionOrder.isHolding;
   }
 
   #draw(): void {
@@ -57,10 +71,7 @@ export class Page {
     if (this.#figures.hasView) this.#navigation.arrive();
   }
 
-  /**
-   * Renders the page header, and the warnings above the main content. This method runs every second, because the header
-   * and the warnings show the age of the data.
-   */
+  /** Renders the page header, and the warnings above the main content. */
   #drawFrame(): void {
     const figures = this.#figures;
     const main = h(
@@ -69,24 +80,30 @@ export class Page {
       ...warnings(figures),
       this.#content,
     );
-    patch(this.#root, [header(figures), main]);
+    patch(this.#root, [header(figures), main, this.#isOrderHeld ? heldOrderHint() : null]);
   }
 
   #view(): Child[] {
-    const { route } = this.#navigation;
-    const { groups, group, outline, status } = this.#figures;
-    const nowMs = status?.nowMs ?? Date.now();
+    const { route, listRoute } = this.#navigation;
+    const { groups, group, outline, absence, status, condition, nowMs } = this.#figures;
     if (groups !== null)
       return groupsView(
         this.#groupOrder.arrange(sorted(groups.groups, GROUP_KEYS, route)),
         groups.axis,
         route,
         nowMs,
+        condition === 'live' && status?.errors.length === 0,
       );
-    if (group === null) return outline === null ? this.#waiting() : groupOutline(outline, nowMs);
-    if (!group.exists) return missingGroup(route.group ?? '');
-    this.#chart.show(group);
-    return groupView(group, route, nowMs, { chart: this.#chart, order: this.#partitionOrder });
+    if (group !== null) {
+      this.#chart.show(group);
+      return groupView(group, route, listRoute, nowMs, { chart: this.#chart, order: this.#partitionOrder });
+    }
+    if (outline !== null) return groupOutline(outline, listRoute, nowMs);
+    if (route.group === null || absence === null) return this.#waiting();
+    // A group that was missing before an outage may have been created since.
+    return condition === 'live'
+      ? missingGroup(route.group, listRoute)
+      : unlistedGroup(route.group, listRoute);
   }
 
   #waiting(): Child[] {
@@ -96,7 +113,9 @@ export class Page {
       ? emptyState('No figures yet.', 'They will appear as soon as they can be read.')
       : emptyState('Reading the cluster…', 'On a large cluster, this takes a few seconds.');
     return [
-      group === null ? h('div.title', {}, h('div', {}, h('h1', {}, GROUPS_TITLE))) : groupTitle(group),
+      group === null
+        ? h('div.title', {}, h('div', {}, h('h1', {}, GROUPS_TITLE)))
+        : groupTitle(group, this.#navigation.listRoute),
       h('div.panel.waiting', {}, text),
     ];
   }

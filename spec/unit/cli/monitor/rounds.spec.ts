@@ -118,15 +118,18 @@ it('shows no estimated time to catch up while a partition is stalled', () => {
   expect(view().summary.catchUpSeconds).toBeNull();
 });
 
-it('lists unhealthy groups before healthy ones, and stopped ones last, whatever their lag', () => {
+it('lists unhealthy groups before healthy ones, and stopped ones last unless messages pile up for them', () => {
   const reports = [
-    report({ group: 'lost', lag: 1, verdict: 'stopped', outOfRange: 1 }),
+    report({ group: 'lost', lag: 1, verdict: 'unknown', outOfRange: 1 }),
     report({ group: 'stuck', lag: null, verdict: 'stalled' }),
     report({ group: 'slow', lag: 2, verdict: 'falling-behind' }),
     report({ group: 'unowned', verdict: 'keeping-up', partitions: [row(0, { marks: ['unowned'] })] }),
+    report({ group: 'behind', lag: 3, verdict: 'behind' }),
+    report({ group: 'crashed', lag: 4, trend: 1, verdict: 'stopped' }),
     report({ group: 'recovering', lag: 50, verdict: 'catching-up' }),
     report({ group: 'busy', lag: 5000, verdict: 'keeping-up' }),
-    report({ group: 'stopped', lag: 9000, verdict: 'stopped' }),
+    report({ group: 'abandoned', lag: 8000, trend: 1, verdict: 'stopped', outOfRange: 1 }),
+    report({ group: 'stopped', lag: 9000, trend: 0, verdict: 'stopped' }),
   ];
   round(reports.toReversed());
   expect(board.groupsView()?.groups.map(({ group }) => group)).toEqual(

@@ -33,6 +33,11 @@ export class LagChart {
     this.#plot?.setData(dataOf(view));
   }
 
+  /** Removes the pointer's line and its readout. On a touch screen, no `mouseleave` event does that. */
+  hidePointer(): void {
+    this.#plot?.setCursor({ left: -1, top: -1 });
+  }
+
   /**
    * Creates or resizes the plot. The constructor cannot create the plot, because the element has no size until it is in
    * the document.

@@ -6,7 +6,7 @@ import { section } from '../parts/section';
 import { sorted } from '../parts/sorting';
 import { spanText } from '../parts/sparkline';
 import type { SteadyOrder } from '../parts/SteadyOrder';
-import { emptyState, name } from '../parts/text';
+import { emptyState, name, someOf } from '../parts/text';
 import { routeTo, urlOf, type List, type Route } from '../route';
 import { changes } from './changes';
 import { keyFigures, setup } from './facts';
@@ -16,13 +16,21 @@ import { memberPicture } from './memberPicture';
 import { partitionsOf, type Partition } from './partitions';
 import { PARTITION_KEYS, partitionTable } from './partitionTable';
 
+const DELETED_SHOWN = 8;
+
 /** The stateful objects of a group's page, which are kept from one render to the next. */
 interface Lasting {
   readonly chart: LagChart;
   readonly order: SteadyOrder<Partition>;
 }
 
-export function groupView(view: GroupView, route: Route, nowMs: number, { chart, order }: Lasting): Child[] {
+export function groupView(
+  view: GroupView,
+  route: Route,
+  listRoute: Route,
+  nowMs: number,
+  { chart, order }: Lasting,
+): Child[] {
   const { summary, history } = view;
   const partitions = partitionsOf(view);
   const legend = h(
@@ -33,8 +41,9 @@ export function groupView(view: GroupView, route: Route, nowMs: number, { chart,
   );
   const chartTitle = `Lag, ${spanText(history, history.lags.length).toLowerCase()}`;
   return [
-    groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)], shortcuts(route)),
+    groupTitle(summary.group, listRoute, [state(summary), ...badges(summary, nowMs)], shortcuts(route)),
     errorList(view.errors),
+    deletedNote(summary),
     keyFigures(summary),
     h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
     findings(view),
@@ -48,9 +57,9 @@ export function groupView(view: GroupView, route: Route, nowMs: number, { chart,
  * Renders a reduced page for a group whose details are not available. It uses only the group's summary from the list of
  * groups.
  */
-export function groupOutline(summary: GroupRow, nowMs: number): Child[] {
+export function groupOutline(summary: GroupRow, listRoute: Route, nowMs: number): Child[] {
   return [
-    groupTitle(summary.group, [state(summary), ...badges(summary, nowMs)]),
+    groupTitle(summary.group, listRoute, [state(summary), ...badges(summary, nowMs)]),
     keyFigures(summary),
     h(
       'div.panel',
@@ -58,6 +67,19 @@ export function groupOutline(summary: GroupRow, nowMs: number): Child[] {
       emptyState('No members and partitions yet.', 'They will appear as soon as they can be read.'),
     ),
   ];
+}
+
+function deletedNote({ deleted }: GroupRow): Child {
+  if (deleted.length === 0) return null;
+  return h(
+    'p.notice',
+    { 'data-tone': 'plain' },
+    'This group still has offsets for ',
+    ...someOf(deleted, DELETED_SHOWN),
+    ', which the brokers no longer list. If the topic was deleted, remove them with ',
+    h('code', {}, 'zkconsumer delete-offsets'),
+    '. Otherwise, give the monitor Describe permission for it.',
+  );
 }
 
 function shortcuts(route: Route): Markup {
@@ -71,10 +93,10 @@ function shortcuts(route: Route): Markup {
   );
 }
 
-export function missingGroup(group: string): Child[] {
+export function missingGroup(group: string, listRoute: Route): Child[] {
   const search = h('a', { href: urlOf(routeTo(null, group)) }, 'search for this name');
   return [
-    groupTitle(group),
+    groupTitle(group, listRoute),
     h(
       'div.panel',
       {},
@@ -88,14 +110,28 @@ export function missingGroup(group: string): Child[] {
   ];
 }
 
-export function groupTitle(group: string, marks: readonly Child[] = [], aside: Child = null): Markup {
+/** Renders the page of a group that may or may not exist. */
+export function unlistedGroup(group: string, listRoute: Route): Child[] {
+  const text = emptyState(
+    'This group cannot be read now.',
+    'If it exists, it will appear as soon as it can be read.',
+  );
+  return [groupTitle(group, listRoute), h('div.panel', {}, text)];
+}
+
+export function groupTitle(
+  group: string,
+  listRoute: Route,
+  marks: readonly Child[] = [],
+  aside: Child = null,
+): Markup {
   return h(
     'div.title',
     {},
     h(
       'div',
       {},
-      h('a.back', { href: urlOf(routeTo(null)) }, 'All groups'),
+      h('a.back', { href: urlOf(listRoute) }, 'All groups'),
       h('div.badges', {}, h('h1', { tabindex: -1 }, name(group)), ...marks),
     ),
     aside,

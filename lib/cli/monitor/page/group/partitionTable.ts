@@ -12,7 +12,7 @@ import { badge, emptyState, name, unit } from '../parts/text';
 import { urlOf, withSearch, type Route } from '../route';
 import { STORES } from './facts';
 import { shrinkingMemberName } from './memberName';
-import { searchPartitions, type Partition } from './partitions';
+import { rowKeyOf, searchPartitions, type Partition } from './partitions';
 
 const BADGES: Readonly<Record<PartitionMark, (partition: Partition) => Markup>> = {
   unowned: () => badge('unowned', 'bad', 'No member reads this partition.'),
@@ -49,7 +49,7 @@ export function partitionTable(view: GroupView, partitions: readonly Partition[]
     searchBox('Search by topic, number or owner', route.search, found.length, partitions.length, 'partition'),
     found.length === 0
       ? nothing(partitions, route)
-      : table({ list: 'partitions', route }, columnsOf(view, route), items),
+      : table({ list: 'partitions', route }, columnsOf(view, route), items, rowKeyOf),
     pager,
   );
 }

@@ -65,13 +65,20 @@ export function searchPartitions(
     return partitions.filter(({ member }) => member === search);
   }
   return wordsOf(search).reduce((left, word) => {
-    // Compare a numeric search word only with the partition number. Searching owner names for it would match almost
-    // everything, because they contain long runs of digits.
-    if (/^\d+$/.test(word)) return left.filter(({ partition }) => partition === Number(word));
+    if (/^\d+$/.test(word)) return withNumber(left, word);
     return left.filter(
       ({ topic, partition, owner }) =>
         `${topic}-${partition}`.toLowerCase() === word ||
-        [topic, owner ?? ''].some((text) => text.toLowerCase().includes(word)),
+        [`${topic}-`, owner ?? ''].some((text) => text.toLowerCase().includes(word)),
     );
   }, partitions);
+}
+
+/**
+ * Finds the partitions with this number or topic, and otherwise those whose topic contains the number. Owners are not
+ * searched, because their names contain long runs of digits, which would match almost everything.
+ */
+function withNumber(partitions: readonly Partition[], digits: string): readonly Partition[] {
+  const exact = partitions.filter(({ topic, partition }) => partition === Number(digits) || topic === digits);
+  return exact.length > 0 ? exact : partitions.filter(({ topic }) => topic.includes(digits));
 }

@@ -9,19 +9,24 @@ import { groupTable } from './groupTable';
 
 export const GROUPS_TITLE = 'Consumer groups';
 
+/** @param isComplete - false if an error or an outage may have kept groups off the list */
 export function groupsView(
   groups: readonly GroupRow[],
   axis: TimeAxis,
   route: Route,
   nowMs: number,
+  isComplete: boolean,
 ): Child[] {
   const words = wordsOf(route.search);
-  const found = groups.filter(
-    ({ group, topics, verdict }) =>
-      !(route.hidesStopped && verdict === 'stopped') &&
-      words.every((word) => [group, ...topics].some((text) => text.toLowerCase().includes(word))),
+  const matching = groups.filter(({ group, topics }) =>
+    words.every((word) => [group, ...topics].some((text) => text.toLowerCase().includes(word))),
   );
+  const found = matching.filter(({ verdict }) => !(route.hidesStopped && verdict === 'stopped'));
   const { items, pager } = pageOf('groups', found, route);
+  const content = (): Markup => {
+    if (groups.length === 0) return noGroups(isComplete);
+    return found.length === 0 ? noMatch(matching.length, route) : groupTable(items, axis, route, nowMs);
+  };
   return [
     h(
       'div.title',
@@ -34,7 +39,7 @@ export function groupsView(
       ),
       searchBox('Search by group or topic', route.search, found.length, groups.length, 'group'),
     ),
-    h('div.panel', {}, found.length === 0 ? nothing(groups) : groupTable(items, axis, route, nowMs), pager),
+    h('div.panel', {}, content(), pager),
   ];
 }
 
@@ -60,13 +65,22 @@ function overview(groups: readonly GroupRow[], route: Route): Child[] {
   return parts.flatMap((part, n) => [h('span', {}, part, n < parts.length - 1 ? ' ·' : null), ' ']);
 }
 
-function nothing(groups: readonly GroupRow[]): Markup {
-  if (groups.length > 0) {
+/** @param hidden - the number of stopped groups that match the search, but are hidden */
+function noMatch(hidden: number, route: Route): Markup {
+  if (hidden === 0)
     return emptyState(
       'No group or topic matches.',
       h('a', { href: urlOf(routeTo(null)) }, 'Show all groups'),
     );
-  }
+  return emptyState(
+    'Only stopped groups match, and they are hidden.',
+    h('a', { href: urlOf({ ...route, hidesStopped: false }) }, `Show ${counted(hidden, 'stopped group')}`),
+  );
+}
+
+function noGroups(isComplete: boolean): Markup {
+  if (!isComplete)
+    return emptyState('The groups cannot be listed now.', 'They will appear as soon as they can be read.');
   return emptyState(
     'There are no consumer groups to show yet.',
     'A group appears here when a member joins it. To see the groups in ZooKeeper, start the monitor with ',

@@ -8,6 +8,8 @@ const LABELS: Readonly<Record<Condition, string>> = {
   connecting: 'Connecting',
   reading: 'Reading',
   live: 'Live',
+  partial: 'Partly live',
+  stale: 'Not live',
   late: 'Late',
   unreachable: 'No cluster',
   lost: 'Offline',
@@ -22,7 +24,7 @@ const WARNINGS: Readonly<Partial<Record<Condition, string>>> = {
 };
 
 /** Renders the bar at the top, which always shows the age of the data. */
-export function header({ status, condition, ageMs }: Figures): Markup {
+export function header({ status, condition, age }: Figures): Markup {
   return h(
     'header.top',
     {},
@@ -32,15 +34,16 @@ export function header({ status, condition, ageMs }: Figures): Markup {
       'span.freshness',
       { 'data-condition': condition },
       h('strong', { role: 'status' }, LABELS[condition]),
-      ageMs === null ? null : ` ${duration(ageMs / 1000)} old`,
+      ' ',
+      age === null ? null : h('span', {}, ageText(age)),
     ),
   );
 }
 
 /** Renders the notices that explain why the data is stale or incomplete. */
-export function warnings({ status, condition, ageMs, group }: Figures): Child[] {
+export function warnings({ status, condition, age, group, absence }: Figures): Child[] {
   const warning = WARNINGS[condition];
-  const age = ageMs === null ? '' : ` What you see is ${duration(ageMs / 1000)} old.`;
+  const ageNote = age === null ? '' : ` What you see is ${ageText(age)}.`;
   return [
     warning === undefined
       ? null
@@ -50,10 +53,16 @@ export function warnings({ status, condition, ageMs, group }: Figures): Child[] 
           // Give the role `alert` only to the warning, not to the text after it. That text contains the age of the
           // data, which changes every second, and screen readers announce an alert again whenever it changes.
           h('strong', { role: 'alert' }, warning),
-          `${age} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
+          `${ageNote} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
           condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,
         ),
-    // Omit the cluster-wide errors on a group's page, which lists that group's errors itself.
-    warning === undefined && group?.exists !== true ? errorList(status?.errors ?? []) : null,
+    // Omit the cluster-wide errors on a group's page, which lists that group's errors itself, unless it is from the cache.
+    warning === undefined && (group === null || absence === 'unlisted')
+      ? errorList(status?.errors ?? [])
+      : null,
   ];
+}
+
+function ageText({ ms, isMixed }: NonNullable<Figures['age']>): string {
+  return `${isMixed ? 'up to ' : ''}${duration(ms / 1000)} old`;
 }

@@ -1,7 +1,10 @@
+import { h, type Markup } from '../dom/markup';
 import type { List } from '../route';
 
 /** How long the row order stays frozen after the mouse pointer last moved over the table. */
 const AIMING_MS = 2_000;
+/** How long it stays frozen after the keyboard's focus last moved within the table. */
+const TABBING_MS = 10_000;
 
 /**
  * Freezes the order of a table's rows while the user points at them or tabs through them, so that updates do not move
@@ -11,24 +14,38 @@ export class SteadyOrder<Row> {
   readonly #body: string;
   readonly #keyOf: (row: Row) => string;
   #shown: readonly Row[] = [];
+  #isOutOfOrder = false;
   #pointedAtMs = -Infinity;
+  #focusedAtMs = -Infinity;
 
   /** @param keyOf - must return a different key for each row of the table */
   constructor(list: List, keyOf: (row: Row) => string) {
     this.#body = `table.${list} tbody`;
     this.#keyOf = keyOf;
-    document.addEventListener('pointermove', ({ target }) => {
-      if (target instanceof Element && target.closest(this.#body) !== null)
-        this.#pointedAtMs = performance.now();
+    const isInBody = ({ target }: Event): boolean =>
+      target instanceof Element && target.closest(this.#body) !== null;
+    document.addEventListener('pointermove', (event) => {
+      if (isInBody(event)) this.#pointedAtMs = performance.now();
+    });
+    document.addEventListener('focusin', (event) => {
+      if (isInBody(event)) this.#focusedAtMs = performance.now();
     });
   }
 
+  /** True if the table is on the page, and its rows are not in the order that they should have. */
+  get isHolding(): boolean {
+    return this.#isOutOfOrder && document.querySelector(this.#body) !== null;
+  }
+
   arrange(rows: readonly Row[]): readonly Row[] {
+    const nowMs = performance.now();
     const isInUse =
-      document.querySelector(`${this.#body} :focus-visible`) !== null ||
-      (document.querySelector(`${this.#body}:hover`) !== null &&
-        performance.now() - this.#pointedAtMs < AIMING_MS);
-    return (this.#shown = isInUse ? this.#asShown(rows) : rows);
+      (nowMs - this.#focusedAtMs < TABBING_MS &&
+        document.querySelector(`${this.#body} :focus-visible`) !== null) ||
+      (nowMs - this.#pointedAtMs < AIMING_MS && document.querySelector(`${this.#body}:hover`) !== null);
+    this.#shown = isInUse ? this.#asShown(rows) : rows;
+    this.#isOutOfOrder = this.#shown.some((row, n) => row !== rows[n]);
+    return this.#shown;
   }
 
   /** Returns the rows in the order in which they are currently shown. New rows are appended. */
@@ -42,4 +59,8 @@ export class SteadyOrder<Row> {
     }
     return [...kept, ...left.values()];
   }
+}
+
+export function heldOrderHint(): Markup {
+  return h('p.held-order', {}, 'Sorting waits while you move in the table.');
 }

@@ -38,11 +38,13 @@ export function ageText({ lagSeconds, isLagSecondsComplete }: GroupRow): string 
   return lagSeconds === null || isLagSecondsComplete ? duration(lagSeconds) : `≥ ${duration(lagSeconds)}`;
 }
 
-export function outlook({ verdict, isKeepingUp, lag, isLagComplete, catchUpSeconds }: GroupRow): Markup {
+export function outlook(group: GroupRow): Markup {
+  const { verdict, isKeepingUp, isPilingUp, lag, isLagComplete, catchUpSeconds } = group;
   const say = (text: string, tone: Tone): Markup => h('span.outlook', { 'data-tone': tone }, text);
   if (isKeepingUp && lag === 0) return say(isLagComplete ? 'Caught up' : 'No known lag', 'plain');
   if (verdict === 'catching-up' && catchUpSeconds !== null)
     return say(`Catches up in ${duration(Math.max(1, catchUpSeconds))}`, 'good');
+  if (isPilingUp) return say('Stopped', 'warning');
   return say(...OUTLOOKS[verdict ?? 'unknown']);
 }
 
@@ -61,12 +63,16 @@ export function badges(group: GroupRow, nowMs: number): Child[] {
   const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed, outOfRange, verdict } =
     group;
   // A group without members is expected to have no partition owners. So show the badges for unowned partitions and
-  // other ownership problems only if the group is running.
-  const isRunning = group.state !== 'Empty';
+  // other ownership problems only if the group is known to be running.
+  const isRunning = group.state !== 'Empty' && group.members > 0;
   return [
     staleSinceMs === null
       ? null
-      : badge(`${duration((nowMs - staleSinceMs) / 1000)} old`, 'warning', 'The group cannot be read now.'),
+      : h(
+          'span.stale',
+          {},
+          badge(`${duration((nowMs - staleSinceMs) / 1000)} old`, 'warning', 'The group cannot be read now.'),
+        ),
     outOfRange === 0
       ? null
       : badge(
@@ -85,6 +91,9 @@ export function badges(group: GroupRow, nowMs: number): Child[] {
           'warning',
           `The lag includes ${unsubscribed.join(', ')}, which no member subscribes to.`,
         ),
+    group.deleted.length === 0
+      ? null
+      : badge('deleted topic', 'plain', `The group still has offsets for ${group.deleted.join(', ')}.`),
     isRunning && findings > 0 ? badge(counted(findings, 'finding'), 'warning') : null,
     group.storesDiffer
       ? badge('stores differ', 'warning', 'ZooKeeper and Kafka hold different offsets.')

@@ -17,14 +17,13 @@ export interface Column<Row> {
 /**
  * Renders a table whose first column holds the row headers.
  *
- * @param keyOf - identifies a row, so that it keeps the focus when it moves. Without it, rows are updated in place,
- * which is faster.
+ * @param keyOf - identifies a row, so that it keeps the focus when it moves
  */
 export function table<Row>(
   { list, route }: { readonly list: List; readonly route: Route },
   columns: readonly Column<Row>[],
   rows: readonly Row[],
-  keyOf: (row: Row) => string | null = () => null,
+  keyOf: (row: Row) => string,
 ): Markup {
   const titles = columns.map(({ title, classes, sort }) =>
     sort === undefined

@@ -2,12 +2,14 @@ import { h, type Child, type Markup } from '../dom/markup';
 
 export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'plain';
 
+const INVISIBLE = /^[\s\p{Control}\p{Default_Ignorable_Code_Point}]+$/u;
+
 /**
  * Renders a user-controlled name. It is wrapped in `bdi`, so that right-to-left characters cannot affect the
- * surrounding text.
+ * surrounding text. A name without a visible character is put in quotes.
  */
 export function name(text: string): Markup {
-  return text === '' ? h('i', {}, 'no name') : h('bdi.name', {}, text);
+  return text === '' ? h('i', {}, 'no name') : h('bdi.name', {}, INVISIBLE.test(text) ? `"${text}"` : text);
 }
 
 export function badge(text: string, tone: Tone, explanation: string | null = null): Markup {

@@ -1,0 +1,167 @@
+import { GroupAdmin, type OffsetsStorage } from '../../lib/admin';
+import type { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
+import { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
+import { LocalMember } from '../support/members/LocalMember';
+import { RunningMonitor } from '../support/RunningMonitor';
+import { LONG_TIMEOUT } from '../support/zkconsumer';
+import { cells, expectTexts, groupLinks, page, textsOf, usePage } from './support/usePage';
+
+/* What the page says while servers of an embedded cluster are down, and what it does not take for an outage. */
+
+usePage();
+
+let cluster: EmbeddedCluster;
+
+const startMonitor = (options = ''): Promise<RunningMonitor> =>
+  RunningMonitor.start(
+    `--zookeeper ${cluster.zookeeperConnect} -b ${cluster.bootstrapServers} --timeout 6000${options}`,
+  );
+const rewind = (group: string, store: OffsetsStorage, topics = ['orders']): Promise<unknown> =>
+  new GroupAdmin(
+    { 'zookeeper.connect': cluster.zookeeperConnect, 'offsets.storage': store },
+    LONG_TIMEOUT,
+  ).resetOffsets(group, { topics, to: 'earliest', execute: true });
+const join = (
+  group: string,
+  membership: 'zookeeper' | 'coordinator',
+  topic = 'orders',
+): Promise<LocalMember> =>
+  LocalMember.start({
+    zookeeperConnect: cluster.zookeeperConnect,
+    group,
+    topics: { [topic]: 1 },
+    properties: { 'group.membership': membership, 'bootstrap.servers': cluster.bootstrapServers },
+  });
+const stopBrokers = (): Promise<void> => cluster.stopBroker(cluster.brokers[0]?.id ?? 0);
+const startBrokers = (): Promise<void> => cluster.startBroker(cluster.brokers[0]?.id ?? 0);
+const freshness = () => page.locator('.freshness strong');
+
+beforeEach(async () => {
+  cluster = await startCluster({ kafka: '3.9', brokers: 1, topics: { orders: 1, old: 2 } });
+  cluster.produce('orders', ['a']);
+  await rewind('in-kafka', 'kafka');
+  await rewind('in-zookeeper', 'zookeeper');
+});
+afterEach(() => cluster.stop());
+
+it('says "No cluster" without brokers although ZooKeeper answers, and counts the age from then on', async () => {
+  await using monitor = await startMonitor();
+  await page.goto(monitor.url);
+  await expectTexts(cells('lag'), ['1', '1']);
+  await stopBrokers();
+  await expectTexts(freshness(), ['No cluster']);
+  await expectTexts(page.locator('.notice'), [
+    new RegExp(`^The cluster cannot be read.*${cluster.bootstrapServers}`),
+  ]);
+  await expectTexts(page.locator('tbody .badge'), [/^([5-9]|\d\d) s old$/, /^([5-9]|\d\d) s old$/]);
+
+  await monitor.command.stop();
+  await expectTexts(freshness(), ['Offline']);
+  const { header, rows } = await page.evaluate<{ header: number; rows: number[] }>(`(() => {
+    const [header, ...rows] = [...document.querySelectorAll('.freshness, tbody .badge')]
+      .map((element) => Number(/(\\d+) s old/.exec(element.textContent)[1]));
+    return { header, rows };
+  })()`);
+  expect(header).toBeGreaterThanOrEqual(Math.max(...rows));
+});
+
+it.each([
+  { group: 'in-kafka', stop: stopBrokers, start: startBrokers },
+  { group: 'in-zookeeper', stop: () => cluster.stopZookeeper(), start: () => cluster.startZookeeper() },
+])('does not deny the group $group while it cannot be listed', async ({ group, stop, start }) => {
+  await using first = await startMonitor();
+  await page.goto(`${first.url}/?group=${group}`);
+  await expectTexts(cells('lag'), ['1']);
+  await first.command.stop();
+  await expectTexts(freshness(), ['Offline']);
+  await stop();
+
+  await using second = await startMonitor(` --port ${new URL(first.url).port}`);
+  await expectTexts(freshness(), [/^(No cluster|Not live)$/]);
+  expect((await second.request(`/api/groups/${group}`)).status).toBe(503);
+  expect(await textsOf(cells('lag'))).toEqual(['1']);
+  await page.reload();
+  await page.getByText('This group cannot be read now.').waitFor();
+
+  await start();
+  await expectTexts(cells('lag'), ['1']);
+  await expectTexts(freshness(), ['Live']);
+  await page.goto(`${second.url}/?group=other`);
+  await page.getByText('There is no such group.').waitFor();
+});
+
+describe('while ZooKeeper is down, a stopped group at the brokers stays stopped', () => {
+  it('if the monitor has seen it stopped', async () => {
+    await using running = await join('running', 'coordinator', 'old');
+    await using monitor = await startMonitor();
+    await page.goto(monitor.url);
+    await expectTexts(cells('catch-up'), [/^(Caught up|Keeping up|No known lag)$/, 'Stopped', 'Stopped']);
+    await cluster.stopZookeeper();
+    await expectTexts(freshness(), ['Partly live']);
+    await expectTexts(page.locator('tbody tr'), [
+      /^running /,
+      /^in-kafka Coordinator .* Stopped /,
+      /^in-zookeeper \d+ s old .* Stopped /,
+    ]);
+    await running.stop();
+  });
+
+  it('if its members have used the coordinator', async () => {
+    await (await join('managed', 'coordinator')).stop();
+    await cluster.stopZookeeper();
+    await using monitor = await startMonitor();
+    await page.goto(`${monitor.url}/?search=managed`);
+    await expectTexts(page.locator('tbody tr'), [/^managed Coordinator .* Stopped 0 Empty$/]);
+  });
+});
+
+describe('the offsets of a deleted topic', () => {
+  const errorsOf = async (monitor: RunningMonitor): Promise<string | undefined> =>
+    /^zkconsumer_errors (\d+)$/m.exec((await monitor.request('/metrics')).body)?.[1];
+
+  it('are a note on their group, and do not hide an outage', async () => {
+    await rewind('in-zookeeper', 'zookeeper', ['old']);
+    cluster.deleteTopic('old');
+    await using monitor = await startMonitor();
+    await page.goto(monitor.url);
+    await expectTexts(cells('subject'), [/^in-kafka Coordinator/, /^in-zookeeper deleted topic ZooKeeper/]);
+    expect([await textsOf(page.locator('.notice')), await errorsOf(monitor)]).toEqual([[], '0']);
+    await groupLinks().last().click();
+    await expectTexts(page.locator('.notice'), [/^This group still has offsets for old, which/]);
+
+    cluster.createTopic('old', { partitions: 1 });
+    await expectTexts(page.locator('.notice'), [/^This group still has offsets for old\/1, which/]);
+    expect(await errorsOf(monitor)).toBe('0');
+
+    await cluster.stopZookeeper();
+    await page.getByText('Some figures are missing or old.').waitFor();
+    expect(await errorsOf(monitor)).not.toBe('0');
+  });
+
+  it('are no error either if a member still subscribes to the topic', async () => {
+    await rewind('reader', 'zookeeper', ['old']);
+    await using reader = await join('reader', 'zookeeper', 'old');
+    await using monitor = await startMonitor(' --group reader');
+    await page.goto(monitor.url);
+    await expectTexts(cells('status'), ['Stable']);
+    cluster.deleteTopic('old');
+    await expectTexts(page.locator('tbody .badge, .notice'), ['deleted topic', '1 finding']);
+    expect(await errorsOf(monitor)).toBe('0');
+    await reader.stop();
+  });
+});
+
+it('reports an error for a topic that the monitor cannot see, but in which a live member owns a partition', async () => {
+  await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+  const registration = { version: 1, subscription: { hidden: 1 }, pattern: 'static', timestamp: '0' };
+  for (const path of ['ids', 'owners/hidden']) await zookeeper.mkdirp(`/consumers/g/${path}`);
+  await zookeeper.create('/consumers/g/ids/g_a', JSON.stringify(registration), { ephemeral: true });
+  await zookeeper.create('/consumers/g/owners/hidden/0', 'g_a-0', { ephemeral: true });
+  await using monitor = await startMonitor();
+  await page.goto(monitor.url);
+  await page.getByText('Some figures are missing or old.').click();
+  await expectTexts(page.locator('.notice li'), [
+    /^topic "hidden" does not exist, or the client needs Describe/,
+  ]);
+});
