@@ -1,10 +1,10 @@
-import type { EmbeddedCluster } from '../../../lib/testing';
-import { startCluster } from '../../support/cluster/startCluster';
-import { addressOf } from '../../support/group/everyKind';
-import { TestGroup } from '../../support/group/TestGroup';
-import { memberScriptOf } from '../../support/members/memberScriptOf';
-import type { NodeMember } from '../../support/members/NodeMember';
-import { KraftTopic } from '../support/KraftTopic';
+import type { EmbeddedCluster } from '../../lib/testing';
+import { startCluster } from '../support/cluster/startCluster';
+import { addressOf } from '../support/group/everyKind';
+import { TestGroup } from '../support/group/TestGroup';
+import { memberScriptOf } from '../support/members/memberScriptOf';
+import type { NodeMember } from '../support/members/NodeMember';
+import { KraftTopic } from './support/KraftTopic';
 
 /** The commit of 1.5.1, the last release that stores no topic id with its first commit. */
 const WITHOUT_TOPIC_ID = 'b8a1c44e';
