@@ -129,8 +129,8 @@ export interface LoopOptions {
 export interface BatchOptions {
   /**
    * The maximum number of messages in a batch. Default: `max.poll.records` (1,000), or `minMessages` if that is
-   * greater. If you set neither this option nor `max.poll.records`, slow batches shrink to fit
-   * `rebalance.drain.timeout.ms`.
+   * greater. If you set neither this option nor `max.poll.records`, a group member's first batch of a topic has 32
+   * messages, and later ones grow or shrink to fit `rebalance.drain.timeout.ms`.
    */
   maxMessages?: number | undefined;
   /**

@@ -33,7 +33,10 @@ const LOOPS = {
     for await (const { messages } of stream.batches({ until: 'end' })) kept.push(...messages);
   },
   async 'for await, then forEach'(stream: Stream, kept: Message[]) {
-    for await (const message of stream) if (kept.push(message) === 110) break;
+    const ending = new AbortController();
+    for await (const message of stream.messages({ signal: ending.signal })) {
+      if (kept.push(message) === 110) ending.abort();
+    }
     await stream.forEach((message) => kept.push(message), { concurrency: PARTITIONS, until: 'end' });
   },
 };
@@ -57,6 +60,7 @@ describe.each([
     cluster = await startCluster({ kafka, topics: { orders: { partitions: PARTITIONS } } });
     for (let first = 0, set = 0; first < VALUES.length; first += PER_SET * PARTITIONS, set++) {
       const messages = VALUES.slice(first, first + PER_SET * PARTITIONS).map((value, index) => ({
+        partition: index % PARTITIONS,
         key: `key ${first + index}`,
         value,
         ...(hasHeaders && { headers: [{ key: 'h', value: `header ${first + index}` }] }),

@@ -49,7 +49,8 @@ describe('a partition that stays with a cooperative member', () => {
       a.connector.ownedPartitions().every(({ highWatermark }) => highWatermark === 20),
     );
     a.connector.pause([1, 2, 3].map((partition) => ({ topic, partition })));
-    const loop = a.stream().messages();
+    const ending = new AbortController();
+    const loop = a.stream().messages({ signal: ending.signal });
     for (let count = 0; count < 5; count += 1) await loop.next();
 
     const b = await group.join({ name: 'b', consume: false });
@@ -57,7 +58,8 @@ describe('a partition that stays with a cooperative member', () => {
     await group.untilOwned(a, [0, 1, 2, 3]);
     expect(a.connector.ownedPartitions()[1]).toMatchObject({ partition: 1, nextOffset: 0, paused: true });
 
-    await loop.return?.();
+    ending.abort();
+    await loop.next();
     a.connector.resume([{ topic }]);
     a.consume();
     await expectReading(group, a, [0, 1, 2, 3]);

@@ -5,7 +5,7 @@ import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf } from '../fetch/support/parts';
 import { ScriptedBroker } from '../fetch/support/ScriptedBroker';
 import { CRC_AT, damaged, entry, GZIP } from '../kafka/support/encodeMessageSet';
-import { read } from '../stream/support/messageStreams';
+import { read, readAndFinish } from '../stream/support/messageStreams';
 
 const LIMIT_BYTES = 64_000;
 const PARTITIONS = [0, 1, 2, 3];
@@ -71,7 +71,7 @@ describe('queued.max.bytes', () => {
       broker.log('orders', partition).appendRaw(199, encodeBatch({ baseOffset: 0, codec: GZIP, records }));
     await member.claim([0], [1], [2], [3]);
     for (const value of VALUES) {
-      for (const stream of member.streams) expect(await read(stream, 1)).toEqual([value]);
+      for (const stream of member.streams) expect(await readAndFinish(stream, 1)).toEqual([value]);
       expect(member.consumption.budget.inflatedBytes).toBeLessThan(LIMIT_BYTES);
     }
     expect(member.warnings).toEqual([expect.stringContaining('queued.max.bytes (64000)')]);
