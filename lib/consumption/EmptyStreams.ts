@@ -18,6 +18,11 @@ const SESSIONS_PER_CRASH = 1.5;
  * has the partitions.
  */
 export class EmptyStreams {
+  /**
+   * The topics that did not exist at the last rebalance. The assignment lacks them even if they have been created since.
+   * `Member` sets this.
+   */
+  absentTopics: readonly string[] = [];
   readonly #context: Context;
   /**
    * When the members that had crashed before this one started are gone from the group. Null before the first session,
@@ -42,7 +47,7 @@ export class EmptyStreams {
   }
 
   /**
-   * Resolves when the loop may end. The next assignment aborts `signal`, and the outcome then means nothing.
+   * Resolves when the loop may end (see `ConfirmEmpty`).
    *
    * @param topic - the stream's topic, or null for the stream of a topic filter
    * @param owned - the partitions of all streams of this member
@@ -54,21 +59,21 @@ export class EmptyStreams {
     cluster: Cluster,
     signal: AbortSignal,
   ): Promise<void> {
-    if (topic !== null && !owned.some((at) => at.topic === topic))
-      await this.#confirmTopic(topic, cluster, signal);
+    if (topic !== null && !owned.some((at) => at.topic === topic)) {
+      const presence = await presenceOf(topic, cluster, signal);
+      // Without a sign that the topic is missing, an outage must not keep an idle member from ending.
+      if (presence === 'missing' || this.absentTopics.includes(topic))
+        await this.#awaitTopic(topic, cluster, signal);
+    }
     if (owned.length === 0) await this.#outwaitPredecessors(signal);
   }
 
-  async #confirmTopic(topic: string, cluster: Cluster, signal: AbortSignal): Promise<void> {
-    let presence = await presenceOf(topic, cluster, signal);
-    // Without a sign that the topic is missing, an outage must not keep an idle member from ending.
-    if (presence !== 'missing') return;
-    let missingMs = 0;
-    while (presence !== 'present') {
-      if (presence === 'missing' && (missingMs += POLL_MS) > MISSING_MS) throw missingTopic(topic);
+  async #awaitTopic(topic: string, cluster: Cluster, signal: AbortSignal): Promise<void> {
+    for (let missingMs = 0; !signal.aborted;) {
       await delay(POLL_MS, signal);
-      if (signal.aborted) return;
-      presence = await presenceOf(topic, cluster, signal);
+      const presence = await presenceOf(topic, cluster, signal);
+      if (presence === 'present') break;
+      if (presence === 'missing' && (missingMs += POLL_MS) >= MISSING_MS) throw missingTopic(topic);
     }
     // The topic has just appeared, so a rebalance follows as soon as the group has noticed it.
     await delay(this.#context.config['metadata.max.age.ms'] + MISSING_MS, signal);

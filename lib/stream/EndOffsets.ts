@@ -24,7 +24,10 @@ const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 const WARN_AFTER_MS = 5_000;
 
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
-/** Called if a stream has no partitions. Resolves when its loop may end, or rejects with the loop's error. */
+/**
+ * Called if a stream has no partitions. Resolves when its loop may end, or rejects with the loop's error. The next
+ * assignment aborts `signal`, and the outcome is then ignored.
+ */
 export type ConfirmEmpty = (signal: AbortSignal) => Promise<void>;
 
 /**
