@@ -36,8 +36,8 @@ const RULES: readonly Rule[] = [
     title: 'Single messages of 50 ms: the longest wait of a live message, ms',
     target: { bound: 'at most', limit: 2_000 },
     digits: 0,
-    // This limit does not apply to `batches()` and `forEachBatch`. With those, a new process always starts with a
-    // full-size batch, and a newly produced message has to wait until that batch is processed.
+    // This limit does not apply to `batches()` and `forEachBatch`. With those, a newly produced message may have to wait
+    // for whole batches of the backlog.
     covers: (cell) => cell.handler === '50 ms' && !readsBatches(cell),
     figure: ({ liveWaitMs }) => liveWaitMs ?? NaN,
   },

@@ -9,6 +9,7 @@ describe('slow handlers with default settings', () => {
   it.each([
     'deploy, for await, even keys, 50 ms',
     'deploy, forEach by key, Zipf keys, 50 ms',
+    'deploy, batches, even keys, 50 ms',
     'join, forEach by key, hot keys, 40 ms',
     'join, forEachBatch, even keys, 15 ms',
   ])('stay within the limits of the benchmark: %s', async (name) => {

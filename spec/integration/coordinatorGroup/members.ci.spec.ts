@@ -335,7 +335,8 @@ describe('static members', () => {
   });
 
   it('go on if a join that they had given up arrives after the next one', async () => {
-    await using cluster = await startCluster({ kafka: '3.9', taps: true });
+    const brokerProperties = { 'group.min.session.timeout.ms': '1000' };
+    await using cluster = await startCluster({ kafka: '3.9', brokerProperties, taps: true });
     await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 2 } });
     const late = cluster.taps.of(1).delay('JoinGroup', 'member');
     const member = await group.join({
@@ -344,6 +345,7 @@ describe('static members', () => {
         'group.instance.id': 'same',
         'max.poll.interval.ms': 1_000,
         'rebalance.drain.timeout.ms': 50,
+        'session.timeout.ms': 3_000, // the first join is given up five seconds after this
       },
     });
     await late.deliver();

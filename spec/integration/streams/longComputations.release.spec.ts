@@ -75,7 +75,7 @@ describe('on the event loop', () => {
     cluster.produce('t', range(0, 2_000).map(String));
     const member = await joinAs(group, 'zookeeper', 'g', { consume: false });
     const sizes: number[] = [];
-    for await (const { messages } of member.stream().batches({ until: 'end' })) {
+    for await (const { messages } of member.stream().batches({ maxMessages: 1_000, until: 'end' })) {
       sizes.push(messages.length);
       if (sizes.length === 1)
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SESSION_MS + 1_000);

@@ -4,8 +4,13 @@ import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, tap, useTappedBroker } from '../support/coordinators';
 
 const STATIC = { 'group.instance.id': 'one', 'session.timeout.ms': 120_000 };
-/** A join is given up five seconds after `max.poll.interval.ms`. */
-const SHORT_JOIN_TIMEOUT = { ...STATIC, 'max.poll.interval.ms': 3_000, 'rebalance.drain.timeout.ms': 50 };
+/** A join is given up five seconds after the rebalance timeout, which outlasts the session. */
+const SHORT_JOIN_TIMEOUT = {
+  ...STATIC,
+  'session.timeout.ms': 10_000,
+  'max.poll.interval.ms': 3_000,
+  'rebalance.drain.timeout.ms': 50,
+};
 
 // Brokers before 3.2 do not tell a leader that has restarted that it still leads.
 describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s', (kafka) => {

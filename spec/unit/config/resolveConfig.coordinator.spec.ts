@@ -40,7 +40,7 @@ describe('A coordinator group', () => {
       'rebalance.max.retries': 50,
       'rebalance.backoff.ms': 100,
       'roundrobin.text.order': '1.0',
-      'rebalance.drain.timeout.ms': 25_000,
+      'offsets.channel.socket.timeout.ms': 45_000,
     });
     expect(warnings({})).toEqual([]);
   });
@@ -97,8 +97,8 @@ describe('A coordinator group', () => {
   });
 
   it('requires a heartbeat interval below the session timeout, and has a suitable default', () => {
-    expect(problemsOf({ ...COORDINATOR, 'heartbeat.interval.ms': 10_000 })).toEqual([
-      withKeywords('heartbeat.interval.ms: … less than 10000 … session.timeout.ms'),
+    expect(problemsOf({ ...COORDINATOR, 'heartbeat.interval.ms': 45_000 })).toEqual([
+      withKeywords('heartbeat.interval.ms: … less than 45000 … session.timeout.ms'),
     ]);
     expect(resolve({ 'session.timeout.ms': 6000 })['heartbeat.interval.ms']).toBe(2000);
     expect(resolve({ 'session.timeout.ms': 45_000 })['heartbeat.interval.ms']).toBe(3000);
