@@ -79,42 +79,45 @@ it('shutdown() logs an error if the session is lost before the last commit', asy
 });
 
 describe.each(['zookeeper', 'coordinator'] as const)('shutdown() while a %s group drains', (membership) => {
-  it.each([true, false])('calls no listener and logs no error; auto.commit.enable=%s', async (commits) => {
-    await using cluster = await startCluster({ topics: { t: 1 } });
-    const [error, beforeReleasingPartitions] = [jest.fn(), jest.fn()];
-    await using member = new LocalMember({
-      zookeeperConnect: cluster.zookeeperConnect,
-      group: 'g',
-      topics: { t: 1 },
-      consume: false,
-      logger: { ...silentLogger, error },
-      properties: {
-        'group.membership': membership,
-        'auto.commit.enable': commits,
-        'rebalance.drain.timeout.ms': 200_000,
-        ...(membership === 'zookeeper'
-          ? { 'offsets.storage': 'kafka' }
-          : { 'bootstrap.servers': cluster.bootstrapServers, 'metadata.max.age.ms': 100 }),
-      },
-    });
-    member.connector.setConsumerRebalanceListener({ beforeReleasingPartitions });
-    await member.start();
-    const queued = (): number => member.connector.metrics()['fetch-queue-size'];
-    cluster.produce('t', ['a']);
-    const loop = member.stream('t').messages();
-    await loop.next();
-    cluster.produce('t', ['b']);
-    await waitFor(() => queued() === 1, { description: 'a queued message' });
-    beforeReleasingPartitions.mockClear();
-    cluster.addPartitions('t', 2);
-    // The stream drops its queued message when the rebalance stops it.
-    await waitFor(() => queued() === 0, { description: 'the drain' });
+  it.each([true, false])(
+    'calls the listener once and logs no error; auto.commit.enable=%s',
+    async (commits) => {
+      await using cluster = await startCluster({ topics: { t: 1 } });
+      const [error, beforeReleasingPartitions] = [jest.fn(), jest.fn()];
+      await using member = new LocalMember({
+        zookeeperConnect: cluster.zookeeperConnect,
+        group: 'g',
+        topics: { t: 1 },
+        consume: false,
+        logger: { ...silentLogger, error },
+        properties: {
+          'group.membership': membership,
+          'auto.commit.enable': commits,
+          'rebalance.drain.timeout.ms': 200_000,
+          ...(membership === 'zookeeper'
+            ? { 'offsets.storage': 'kafka' }
+            : { 'bootstrap.servers': cluster.bootstrapServers, 'metadata.max.age.ms': 100 }),
+        },
+      });
+      member.connector.setConsumerRebalanceListener({ beforeReleasingPartitions });
+      await member.start();
+      const queued = (): number => member.connector.metrics()['fetch-queue-size'];
+      cluster.produce('t', ['a']);
+      const loop = member.stream('t').messages();
+      await loop.next();
+      cluster.produce('t', ['b']);
+      await waitFor(() => queued() === 1, { description: 'a queued message' });
+      beforeReleasingPartitions.mockClear();
+      cluster.addPartitions('t', 2);
+      // The stream drops its queued message when the rebalance stops it.
+      await waitFor(() => queued() === 0, { description: 'the drain' });
 
-    await Promise.all([member.connector.shutdown(), loop.next()]);
-    expect(beforeReleasingPartitions).not.toHaveBeenCalled();
-    expect(error).not.toHaveBeenCalled();
-    expect(cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(commits ? 1 : undefined);
-  });
+      await Promise.all([member.connector.shutdown(), loop.next()]);
+      expect(beforeReleasingPartitions.mock.calls).toEqual([[new Map([['t', new Set([0])]])]]);
+      expect(error).not.toHaveBeenCalled();
+      expect(cluster.committedOffsets('g').get('t')?.get(0)?.offset).toBe(commits ? 1 : undefined);
+    },
+  );
 });
 
 describe.each(['zookeeper', 'coordinator'] as const)(

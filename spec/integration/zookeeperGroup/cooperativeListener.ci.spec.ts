@@ -40,6 +40,7 @@ describe('the rebalance listener of a cooperative member', () => {
       ...['go 0,1', 'come 3'],
       ...['go 2', 'come 4,5'],
       'come 5',
+      'go 3,4,5',
     ]);
   });
 

@@ -39,7 +39,7 @@ function kindOf({ op, path, error, ephemeral }: ZookeeperRecord): Kind | null {
   if (folder === 'offsets' && rest.length === 2 && op === 'getData') return 'read';
   if (error !== 0) return null;
   if (folder === 'offsets' && rest.length === 2 && (op === 'create' || op === 'setData')) return 'commit';
-  if (op === 'create' && ephemeral) return folder === 'ids' ? 'register' : 'claim';
+  if (op === 'create' && ephemeral) return folder === 'ids' || folder === 'patient' ? 'register' : 'claim';
   return op === 'delete' && folder === 'owners' ? 'release' : null;
 }
 

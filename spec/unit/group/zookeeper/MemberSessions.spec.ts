@@ -130,7 +130,10 @@ it('a chroot that is missing for a while, as after a restart without data, ends 
   await using member = await memberOf(cluster, `${cluster.zookeeperConnect}/kafka`);
   const registration = '/kafka/consumers/g/ids/g_a';
   const session = sessionOf(cluster, registration) ?? '';
+  // The member would register again as fast as its nodes are removed.
+  const refusal = cluster.failNextOperation({ operation: 'create', code: 'NO_AUTH', times: 1_000_000 });
   await zookeeper.removeRecursive('/kafka');
+  refusal.cancel();
   cluster.expireSession(session);
   const missing = (): boolean =>
     member.eventsOf('rebalance:failed').some(({ error }) => error.code === 'CHROOT_MISSING');
