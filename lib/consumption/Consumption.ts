@@ -37,6 +37,7 @@ export interface Loss {
 export class Consumption {
   readonly budget: MemoryBudget;
   readonly streams: Streams;
+  readonly emptyStreams: EmptyStreams;
   readonly claimed: ClaimedPartitions;
   readonly commits: OffsetCommits;
   readonly automaticCommits: AutomaticCommits;
@@ -48,7 +49,6 @@ export class Consumption {
   readonly #context: Context;
   /** The codecs that decompress fetched messages. */
   readonly #codecs: Codecs;
-  readonly #emptyStreams: EmptyStreams;
   /** The running fetchers. Null before the first `start`, and whenever all partitions have been stopped. */
   #fetchers: ConsumerFetcherManager | null = null;
   /** Resolves when the most recently stopped fetchers have ended. */
@@ -74,7 +74,7 @@ export class Consumption {
     const { config, logger } = context;
     this.#context = context;
     this.#codecs = codecs;
-    this.#emptyStreams = new EmptyStreams(context);
+    this.emptyStreams = new EmptyStreams(context);
     this.budget = new MemoryBudget(config['queued.max.bytes'], logger);
     this.streams = new Streams(context, drainTimeout);
     this.claimed = new ClaimedPartitions(config['fetch.message.max.bytes']);
@@ -164,7 +164,7 @@ export class Consumption {
     for (const stream of this.streams) {
       stream.start({
         ...claim,
-        confirmEmpty: (signal) => this.#emptyStreams.confirm(stream.topic, owned, claim.cluster, signal),
+        confirmEmpty: (signal) => this.emptyStreams.confirm(stream.topic, owned, claim.cluster, signal),
       });
     }
     void readPendingPositions({ ...this.#context, signal: fetchers.stopped }, starting, claim, onPosition);

@@ -123,6 +123,7 @@ export class Member implements GroupMembership {
   protected async rebalance(trigger: RebalanceTrigger): Promise<void> {
     const startedMs = performance.now();
     const result = await this.driver.rebalance(trigger);
+    this.#consumption.emptyStreams.absentTopics = this.absentTopics;
     if (result !== 'unfinished')
       this.handover.finished({ trigger, startedMs, changed: result === 'changed' });
   }
