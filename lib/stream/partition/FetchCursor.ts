@@ -16,11 +16,6 @@ type FetchStatus = 'valid' | 'doubted' | 'outOfRange' | 'reset';
 
 /** The offset and the size of a partition's next fetch. */
 export class FetchCursor {
-  /**
-   * True if the application has moved the offset beyond the known end of a log that was being read. It wants to skip
-   * messages, so if the offset does not exist, reading continues at the end.
-   */
-  isSoughtAhead = false;
   #offset: number | null = null;
   #history: LogHistory;
   #status: FetchStatus = 'valid';
@@ -31,6 +26,7 @@ export class FetchCursor {
   #endsInDamage = false;
   #highWatermark = -1;
   #readableEnd = -1;
+  #isSoughtAhead = false;
 
   constructor(history: LogHistory, sizeBytes: number) {
     this.#history = history;
@@ -57,6 +53,15 @@ export class FetchCursor {
 
   get status(): FetchStatus {
     return this.#status;
+  }
+
+  /**
+   * True if the application has moved the fetch offset beyond the known end of a log that was being read, and no leader
+   * has accepted it yet. The application wants to skip messages, so if the offset does not exist, reading continues at
+   * the end.
+   */
+  get isSoughtAhead(): boolean {
+    return this.#isSoughtAhead;
   }
 
   /**
@@ -124,12 +129,12 @@ export class FetchCursor {
 
   /** Records that the application has chosen the fetch offset while the partition was being read. */
   sought(): void {
-    this.isSoughtAhead = this.#highWatermark >= 0 && (this.#offset ?? 0) > this.#highWatermark;
+    this.#isSoughtAhead = this.#highWatermark >= 0 && (this.#offset ?? 0) > this.#highWatermark;
   }
 
   /** Records that the leader has accepted the fetch offset. */
   accepted(): void {
-    this.isSoughtAhead = false;
+    this.#isSoughtAhead = false;
     if (this.#status === 'doubted') this.#status = 'valid';
   }
 
@@ -165,7 +170,7 @@ export class FetchCursor {
 
   restartAt(offset: number | null, history: LogHistory): void {
     this.#revision += 1;
-    if (offset !== this.#offset) this.isSoughtAhead = false;
+    if (offset !== this.#offset) this.#isSoughtAhead = false;
     this.#offset = offset;
     if (history !== this.#history) this.#validatedEpoch = NO_EPOCH;
     this.#history = history;
