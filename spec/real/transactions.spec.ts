@@ -8,7 +8,7 @@ import { LONG_TIMEOUT } from '../support/zkconsumer';
 
 // Real servers: the embedded brokers do not support transactions.
 
-const COMMITTED = { 'isolation.level': 'read_committed' } as const;
+const UNCOMMITTED = { 'isolation.level': 'read_uncommitted' } as const;
 const LIMIT_MS = 90_000;
 
 function values(name: string, count: number): { value: string }[] {
@@ -36,7 +36,7 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
 
   afterAll(() => scene[Symbol.asyncDispose]());
 
-  it('are all delivered by default, and only the committed ones with read_committed; markers are never delivered, and the lag reaches 0', async () => {
+  it('are delivered by default only if committed, and all with read_uncommitted; markers are never delivered, and the lag reaches 0', async () => {
     const topic = await scene.newTopic();
     await outside.send(topic, 0, values('outside', 1)); // 0
     await first.begin();
@@ -53,10 +53,10 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await first.abort(); // 9
     await scene.untilEnd(topic, 10);
 
-    await using all = await scene.reader(topic, { group: 'all' });
+    await using all = await scene.reader(topic, { group: 'all', properties: UNCOMMITTED });
     expect(offsetsIn(await all.untilRead(7), 0)).toEqual([0, 1, 2, 4, 5, 6, 7]);
     await all.untilAtEnd(10);
-    await using committed = await scene.reader(topic, { properties: COMMITTED });
+    await using committed = await scene.reader(topic);
     expect(namesOf(await committed.untilRead(4))).toEqual([
       'outside 0',
       'committed 0',
@@ -72,7 +72,7 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await first.begin();
     await first.send(topic, 0, values('later', 1));
     await first.commit();
-    await using next = await scene.reader(topic, { properties: COMMITTED });
+    await using next = await scene.reader(topic);
     expect(namesOf(await next.untilRead(1))).toEqual(['later 0']);
     await next.untilAtEnd(12);
   });
@@ -99,7 +99,9 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     const topic = await scene.newTopic();
     await first.begin();
     await first.send(topic, 0, values('open', 2));
-    await using reader = await scene.reader(topic, { properties: { 'auto.commit.enable': false } });
+    await using reader = await scene.reader(topic, {
+      properties: { ...UNCOMMITTED, 'auto.commit.enable': false },
+    });
     await reader.untilRead(2);
     await reader.member.connector.commitOffsets([{ topic, partition: 0, nextOffset: 2 }]);
     expect(await scene.stored(topic)).toBe(2);
@@ -110,22 +112,28 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     });
   });
 
-  it('keep read_committed from reading them and all later messages until they end', async () => {
+  it('hold up themselves and all later messages until they end, with one warning after 30 s', async () => {
     const topic = await scene.newTopic();
     await outside.send(topic, 0, values('before', 1));
     await first.begin();
     await first.send(topic, 0, values('open', 2));
     await outside.send(topic, 0, values('after', 1));
-    await using all = await scene.reader(topic, { group: 'all' });
-    await using committed = await scene.reader(topic, { properties: COMMITTED });
+    await using all = await scene.reader(topic, { group: 'all', properties: UNCOMMITTED });
+    await using committed = await scene.reader(topic);
     expect(namesOf(await all.untilRead(4))).toEqual(['before 0', 'open 0', 'open 1', 'after 0']);
     expect(namesOf(await committed.untilRead(1))).toEqual(['before 0']);
     const [position] = committed.member.connector.ownedPartitions();
     expect(position).toMatchObject({ nextOffset: 1, highWatermark: 4 });
+    const { warnings } = committed.member.logged;
+    await waitFor(() => warnings.length > 0, { timeoutMs: LIMIT_MS, description: 'the warning' });
     await first.commit();
     expect(namesOf(await committed.untilRead(4))).toEqual(['before 0', 'open 0', 'open 1', 'after 0']);
     await committed.untilAtEnd(5);
     await all.untilAtEnd(5);
+    expect(warnings).toEqual([
+      expect.stringContaining(`an open transaction has held up ${topic}/0 for 30 s`),
+    ]);
+    expect(all.member.logged.warnings).toEqual([]);
   });
 
   it('are never delivered with read_committed after an abort, over any number of fetches and from any start offset', async () => {
@@ -148,7 +156,7 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
       // One batch per fetch.
       await using reader = await scene.reader(topic, {
         group,
-        properties: { ...COMMITTED, 'fetch.message.max.bytes': 1 },
+        properties: { 'fetch.message.max.bytes': 1 },
       });
       const rest = expected.filter((offset) => offset >= start);
       expect(offsetsIn(await reader.untilRead(rest.length), 0)).toEqual(rest);
@@ -165,7 +173,7 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await second.send(topic, 0, values('aborted', 1));
     await second.abort();
     await scene.untilEnd(topic, 4);
-    await using member = await scene.member(topic, { properties: COMMITTED });
+    await using member = await scene.member(topic);
     const stream = member.stream();
     const seen: Message[] = [];
     for await (const message of stream.messages({ until: 'end' })) seen.push(message);
@@ -178,6 +186,7 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await stream.forEach((message) => seen.push(message), { until: 'end' });
     await stream.commitOffsets();
     expect([namesOf(seen), await scene.stored(topic)]).toEqual([['before 0', 'open 0'], 5]);
+    expect(member.logged.warnings).toEqual([expect.stringMatching(/until.*open transaction/)]);
   });
 
   it('can be read by several members in turn, each from the last commit', async () => {
@@ -193,14 +202,15 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await scene.untilEnd(topic, 14);
     const got: number[] = [];
     for (const count of [2, 3, 3]) {
-      await using member = await scene.member(topic, { properties: COMMITTED });
+      await using member = await scene.member(topic);
       let taken = 0;
       for await (const { offset } of member.stream()) {
         got.push(offset);
         taken += 1;
-        if (taken === count) break;
+        if (taken < count) continue;
+        await member.stream().commitOffsets();
+        break;
       }
-      await member.connector.commitOffsets();
     }
     expect(got).toEqual([0, 1, 2, 3, 8, 9, 10, 11]);
     // After the last message, but before the markers.
@@ -213,8 +223,8 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await first.begin();
     await first.send(topic, 0, values('open', 2)); // 3, 4
     const largest = { 'auto.offset.reset': 'largest' } as const;
-    await using committed = await scene.reader(topic, { properties: { ...COMMITTED, ...largest } });
-    await using all = await scene.reader(topic, { group: 'all', properties: largest });
+    await using committed = await scene.reader(topic, { properties: largest });
+    await using all = await scene.reader(topic, { group: 'all', properties: { ...UNCOMMITTED, ...largest } });
     const started = (): (number | undefined)[] =>
       [committed, all].map(({ member }) => member.eventsOf('offset:reset')[0]?.to);
     await waitFor(() => started().every((to) => to !== undefined), {

@@ -13,7 +13,7 @@ describe.each(['zookeeper', 'coordinator'])('zkconsumer consume in a %s group', 
     cluster = await startCluster({ kafka: '3.9', topics: { orders: 1, payments: 2 } });
     const address =
       kind === 'zookeeper' ? `--zookeeper ${cluster.zookeeperConnect}` : `-b ${cluster.bootstrapServers}`;
-    consume = `consume ${address} --group debug --from-beginning --topic orders`;
+    consume = `consume ${address} --group debug --topic orders`;
     cluster.produce('orders', ['a', 'b', 'c']);
   });
 

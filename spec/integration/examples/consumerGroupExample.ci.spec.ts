@@ -1,4 +1,8 @@
+import { startCluster } from '../../support/cluster/startCluster';
+import type { Brokers } from '../../support/cluster/TestCluster';
 import { cluster, producer, useCluster } from '../../support/cluster/useCluster';
+import { addressOf } from '../../support/group/everyKind';
+import { Producer } from '../../support/produce/Producer';
 import {
   join,
   killAll,
@@ -52,5 +56,34 @@ describe.each([
     await expect(leftBehind('shared')).resolves.toEqual([]);
     const offsets = [0, 1, 2, 3].map((partition) => storedOffset('shared', partition));
     await expect(Promise.all(offsets)).resolves.toEqual(['2', '2', '2', '2']);
+  });
+});
+
+describe('ConsumerGroupExample without optional arguments reads the existing messages without a warning', () => {
+  async function expectBacklog(brokers: Brokers, magic: 0 | 2, ...address: string[]): Promise<void> {
+    await brokers.createTopic('backlog', { partitions: 2 });
+    const writer = new Producer({ brokers: brokers.brokers, magic });
+    const values = Array.from({ length: 25 }, (_, n) => ({ value: String(n) }));
+    const sent = [0, 1].map((partition) => writer.send('backlog', partition, values));
+    await Promise.all(sent).finally(() => writer.close());
+
+    const example = start('ConsumerGroupExample.ts', ...address, '--group', 'new', '--topic', 'backlog');
+    await until('all messages', () => example.stdout.length >= 50);
+    await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
+    expect([example.stdout.length, new Set(example.stdout).size]).toEqual([50, 50]);
+    const isProgress = (line: string): boolean => /^(rebalance \(|rebalanced in |  new_\S+ owns )/.test(line);
+    expect(example.stderr.filter((line) => !isProgress(line))).toEqual(['committed and left the group']);
+  }
+
+  it.each(['0.8.2.2', '0.9.0.1'])('on Kafka %s', async (kafka) => {
+    // The server lengthens the default session, which could expire on a busy machine.
+    const zookeeperProperties = { minSessionTimeout: '60000', maxSessionTimeout: '60000' };
+    await using servers = await startCluster({ on: 'both', kafka, zookeeperProperties });
+    await expectBacklog(servers, 0, '--zookeeper', servers.zookeeperConnect);
+  });
+
+  it('on Kafka 4.0.0', async () => {
+    await using servers = await startCluster({ on: 'both', kafka: '4.0.0', kraft: true });
+    await expectBacklog(servers, 2, '--bootstrap-server', addressOf(servers)['bootstrap.servers']);
   });
 });

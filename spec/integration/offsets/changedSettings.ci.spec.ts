@@ -14,7 +14,7 @@ const LEFTOVER = { 'group.membership': 'coordinator', 'heartbeat.interval.ms': 1
 const COORDINATOR = { ...LEFTOVER, 'zookeeper.connect': undefined };
 const CONSUMER = { ...COORDINATOR, 'group.protocol': 'consumer' };
 const MIGRATING = { 'group.membership': 'migrating' };
-const EARLIEST = { 'auto.offset.reset': 'earliest' };
+const LATEST = { 'auto.offset.reset': 'latest' };
 const NO_CHROOT = {
   get 'zookeeper.connect'(): string {
     return cluster.zookeeperConnect.replace('/kafka', '');
@@ -25,8 +25,6 @@ const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".*Add the chroot\. But if
 const COPY_TO_KAFKA = /If this was a ZooKeeper group/;
 const SET_STORAGE = /restart with offsets\.storage=kafka and dual\.commit\.enabled=false/;
 const SET_MEMBERSHIP = /set group\.membership=coordinator/;
-const NEW_GROUP =
-  /skips the existing messages in \S+\/\d+ \(from offset \d+ to [1-9]\d*\).*intended, set auto\.offset\.reset=latest.*read the topic before.*reset-offsets.*--group, and a --topic for each/;
 const COPY_ADVICE = /only in ZooKeeper.*stop the group, and copy the offsets/;
 const CONTINUES = { values: ['backlog'], log: [] };
 
@@ -53,22 +51,16 @@ describe('a group with a backlog that restarts', () => {
 
   it.each<[string, before: Settings, wrong: Settings, RegExp, advised: Settings]>([
     ['as a coordinator group', ZOOKEEPER, LEFTOVER, COPY_TO_KAFKA, LEFTOVER],
-    [
-      'as a coordinator group with earliest',
-      ZOOKEEPER,
-      { ...LEFTOVER, ...EARLIEST },
-      COPY_TO_KAFKA,
-      LEFTOVER,
-    ],
+    ['as a coordinator group with latest', ZOOKEEPER, { ...LEFTOVER, ...LATEST }, COPY_TO_KAFKA, LEFTOVER],
     ['without group.membership', COORDINATOR, ZOOKEEPER, SET_MEMBERSHIP, LEFTOVER],
     ['without offsets.storage', KAFKA, ZOOKEEPER, SET_STORAGE, KAFKA],
-    ['without offsets.storage, with earliest', KAFKA, EARLIEST, SET_STORAGE, KAFKA],
+    ['without offsets.storage, with latest', KAFKA, LATEST, SET_STORAGE, KAFKA],
     ['with offsets in Kafka, but no dual commit', ZOOKEEPER, KAFKA, COPY_ADVICE, KAFKA],
-    ['with the same and earliest', ZOOKEEPER, { ...KAFKA, ...EARLIEST }, /only in ZooKeeper/, KAFKA],
+    ['with the same and latest', ZOOKEEPER, { ...KAFKA, ...LATEST }, /only in ZooKeeper/, KAFKA],
     [
       'migrating, without offsets.storage',
       KAFKA,
-      { ...MIGRATING, ...EARLIEST },
+      { ...MIGRATING, ...LATEST },
       SET_STORAGE,
       { ...MIGRATING, ...KAFKA },
     ],
@@ -86,7 +78,7 @@ describe('a group with a backlog that restarts', () => {
     const run = await trial.start(wrong);
     const warning = await trial.untilLogged(run, pattern);
     const { log } = await trial.finish(run);
-    expect(log.filter((line) => pattern.test(line) || NEW_GROUP.test(line))).toEqual([warning]);
+    expect(log.filter((line) => pattern.test(line))).toEqual([warning]);
     await trial.follow(warning);
     expect(await trial.read(advised)).toEqual(CONTINUES);
   });
@@ -112,10 +104,10 @@ describe('a group with a backlog that restarts', () => {
     expect((await trial.finish(run)).values).toEqual(['backlog']);
   });
 
-  it('as a coordinator group without zookeeper.connect is sent to the manual', async () => {
+  it('as a coordinator group without zookeeper.connect repeats messages, but skips none', async () => {
     await using trial = await SettingsTrial.on(cluster);
     await trial.leaveBacklog(ZOOKEEPER);
-    expect((await trial.read(COORDINATOR)).log).toEqual([expect.stringContaining('"Changed settings"')]);
+    expect((await trial.read(COORDINATOR)).values).toEqual(['old', 'backlog']);
   });
 
   it.each<[string, Settings]>([
@@ -221,17 +213,16 @@ it.each<[string, Settings, Settings]>([
 it.each<[string, Settings]>([
   ['ZooKeeper', ZOOKEEPER],
   ['coordinator', COORDINATOR],
-])('a new %s group is told once how to read the existing messages', async (_, settings) => {
-  await using trial = await SettingsTrial.on(cluster, 2);
-  await trial.produce('old');
-  const first = await trial.read(settings);
-  expect(first).toEqual({ values: [], log: [expect.stringMatching(NEW_GROUP)] });
-  expect(await trial.read({ ...settings, ...EARLIEST })).toEqual({ values: [], log: [] });
-  const all = { values: ['old', 'old'], log: [] };
-  expect(await trial.read({ ...settings, ...EARLIEST, 'group.id': `${trial.name}-new` })).toEqual(all);
-  await trial.follow(first.log.join());
-  expect(await trial.read(settings)).toEqual(all);
-});
+])(
+  'a new %s group reads the existing messages in silence, unless it asks for latest',
+  async (_, settings) => {
+    await using trial = await SettingsTrial.on(cluster, 2);
+    await trial.produce('old');
+    expect(await trial.read(settings)).toEqual({ values: ['old', 'old'], log: [] });
+    const tail = { ...settings, ...LATEST, 'group.id': `${trial.name}-tail` };
+    expect(await trial.read(tail)).toEqual({ values: [], log: [] });
+  },
+);
 
 /** The second member joins while the first has a backlog. Resolves with what both have read. */
 async function shareBacklog(

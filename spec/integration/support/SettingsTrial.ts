@@ -112,7 +112,6 @@ export class SettingsTrial implements AsyncDisposable {
     let exported = '';
     for (const [, line = ''] of warning.matchAll(/"(?:zkconsumer )?(\w+-offsets[^"]*)"/g)) {
       if (line.startsWith('import')) await this.command(`${line} --from-file -`, undefined, exported);
-      else if (line.startsWith('reset')) await this.command(`${line} --topic ${this.name}`);
       else exported = (await this.command(line)).stdout;
     }
   }

@@ -19,7 +19,7 @@ describe("kafkajs's options", () => {
     ['brokers', ['kafka1:9092'], 'bootstrap.servers'],
     ['groupId', 'g', 'group.id'],
     ['fromBeginning', true, 'auto.offset.reset'],
-    ['readUncommitted', false, 'isolation.level to read_committed'],
+    ['readUncommitted', true, 'isolation.level to read_uncommitted'],
     ['maxBytesPerPartition', 1, 'fetch.message.max.bytes'],
     ['maxWaitTimeInMs', 1, 'fetch.wait.max.ms'],
     ['autoCommitInterval', 1, 'auto.commit.interval.ms'],

@@ -13,7 +13,7 @@ const problemsOf = (input: unknown): readonly string[] =>
   connectorErrorOf(() => resolveConfig(input)).context.faults ?? [];
 
 describe('resolveConfig', () => {
-  it('fills in the defaults of the JVM connector', () => {
+  it('fills in the defaults', () => {
     const { config, ...rest } = resolveConfig(REQUIRED);
     expect(rest).toEqual({ security: { protocol: 'PLAINTEXT' }, zookeeper: {}, warnings: [] });
     // Settings without a default would clutter the diff of a failure.
@@ -24,7 +24,7 @@ describe('resolveConfig', () => {
       'group.id': 'g',
       'group.membership': 'zookeeper',
       'group.protocol': 'classic',
-      'session.timeout.ms': 10_000,
+      'session.timeout.ms': 45_000,
       'heartbeat.interval.ms': 3000,
       'max.poll.interval.ms': 300_000,
       'max.poll.records': 1000,
@@ -48,7 +48,7 @@ describe('resolveConfig', () => {
       'num.consumer.fetchers': 1,
       'fetch.min.bytes': 1,
       'fetch.wait.max.ms': 100,
-      'isolation.level': 'read_uncommitted',
+      'isolation.level': 'read_committed',
       'queued.max.message.chunks': 2,
       'queued.max.bytes': 268_435_456,
       'retry.backoff.ms': 100,
@@ -57,7 +57,7 @@ describe('resolveConfig', () => {
       'connections.max.idle.ms': 540_000,
       'auto.commit.enable': true,
       'auto.commit.interval.ms': 60_000,
-      'auto.offset.reset': 'largest',
+      'auto.offset.reset': 'smallest',
       'offsets.storage': 'zookeeper',
       'dual.commit.enabled': false,
       'offsets.channel.backoff.ms': 1000,
@@ -69,7 +69,7 @@ describe('resolveConfig', () => {
       'partition.assignment.strategy': ['range'],
       'rebalance.protocol': 'eager',
       'roundrobin.text.order': '0.8',
-      'rebalance.drain.timeout.ms': 2000,
+      'rebalance.drain.timeout.ms': 25_000,
       'security.protocol': 'PLAINTEXT',
       'sasl.oauthbearer.header.urlencode': false,
       'ssl.enabled.protocols': 'TLSv1.2,TLSv1.3',

@@ -38,15 +38,19 @@ describe.each(['0.11', '2.1'] as const)('BrokerFetcher and transactions of Kafka
   it.each([
     ['read_uncommitted', 0, ['0@0', '0@1', '0@2', '0@5']],
     ['read_committed', 1, ['0@2', '0@5']],
-  ] as const)('requests %s, and queues the remaining messages', async (level, code, expected) => {
-    await using broker = await ScriptedBroker.start({ kafka });
-    await using t = new FetcherUnderTest(broker, { 'isolation.level': level });
-    produceTransactions(broker);
-    t.add(0);
-    t.run();
-    expect(await received(t, '0@5')).toEqual(expected);
-    expect(new Set(broker.fetches.map(({ isolationLevel }) => isolationLevel))).toEqual(new Set([code]));
-  });
+    [undefined, 1, ['0@2', '0@5']],
+  ] as const)(
+    'requests the isolation.level %s, and queues the remaining messages',
+    async (level, code, expected) => {
+      await using broker = await ScriptedBroker.start({ kafka });
+      await using t = new FetcherUnderTest(broker, { 'isolation.level': level });
+      produceTransactions(broker);
+      t.add(0);
+      t.run();
+      expect(await received(t, '0@5')).toEqual(expected);
+      expect(new Set(broker.fetches.map(({ isolationLevel }) => isolationLevel))).toEqual(new Set([code]));
+    },
+  );
 
   it('continues after a response that contains only markers or aborted batches', async () => {
     await using broker = await ScriptedBroker.start({ kafka });
@@ -65,14 +69,18 @@ describe.each(['0.11', '2.1'] as const)('BrokerFetcher and transactions of Kafka
 });
 
 describe('BrokerFetcher and brokers without transactions', () => {
-  it('sends the same requests, whatever isolation.level says', async () => {
-    await using broker = await ScriptedBroker.start({ kafka: '0.10.1' });
+  it.each([
+    ['0.8', 0],
+    ['0.10.1', 3],
+  ] as const)('reads Kafka %s with read_committed, and without a warning', async (kafka, version) => {
+    await using broker = await ScriptedBroker.start({ kafka });
     await using t = new FetcherUnderTest(broker, { 'isolation.level': 'read_committed' });
     broker.produce('orders', 0, 'a');
-    t.add(0);
+    const info = t.add(0, { stored: null });
     t.run();
     expect(await received(t, '0@0')).toEqual(['0@0']);
-    expect(broker.fetches[0]).toMatchObject({ version: 3, isolationLevel: -1 });
+    expect(broker.fetches[0]).toMatchObject({ version, isolationLevel: -1 });
+    expect([info.fetch.readableEnd, t.warnings]).toEqual([1, []]);
   });
 });
 

@@ -219,9 +219,10 @@ describe('an offset above 2^53', () => {
 
 describe('the age of a partition', () => {
   it.each([
-    { is: 'out of range', stored: 9, isAdded: false, to: 2 },
-    { is: 'known to be added', stored: null, isAdded: true, to: 0 },
-  ])('is not looked up if the partition is $is', async ({ stored, isAdded, to }) => {
+    // Two of the requests confirm that the offset is outside the log.
+    { is: 'out of range', stored: 9, isAdded: false, to: 2, requests: 3 },
+    { is: 'known to be added', stored: null, isAdded: true, to: 0, requests: 1 },
+  ])('is not looked up if the partition is $is', async ({ stored, isAdded, to, requests }) => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 1);
     produce(broker, 1, 1);
@@ -231,7 +232,7 @@ describe('the age of a partition', () => {
     t.run();
     await until('the reset', () => t.recorded.length > 0);
     expect(t.recorded).toMatchObject([['offset:reset', { to }]]);
-    expect(broker.listed).toHaveLength(1);
+    expect(broker.listed).toHaveLength(requests);
   });
 });
 

@@ -226,7 +226,7 @@ export class ScriptedBroker implements AsyncDisposable {
   }
 
   #listOffsets(request: ReceivedRequest): void {
-    const [{ topics }, respond] = this.#open(LIST_OFFSETS, request);
+    const [{ topics, isolationLevel }, respond] = this.#open(LIST_OFFSETS, request);
     respond({
       topics: topics.map(({ name, partitions }) => ({
         name,
@@ -234,7 +234,7 @@ export class ScriptedBroker implements AsyncDisposable {
           this.listed.push(`${name}/${partitionIndex}`);
           const log = this.log(name, partitionIndex);
           const errorCode = log.listErrorCode;
-          const offset = errorCode === 0 ? log.offsetAt(timestamp) : -1;
+          const offset = errorCode === 0 ? log.offsetAt(timestamp, isolationLevel === 1) : -1;
           return { partitionIndex, errorCode, offset, oldStyleOffsets: offset < 0 ? [] : [offset] };
         }),
       })),
@@ -292,7 +292,7 @@ export class ScriptedBroker implements AsyncDisposable {
       errorCode: one.errorCode,
       highWatermark: one.highWatermark,
       records: one.records,
-      lastStableOffset: one.highWatermark,
+      lastStableOffset: this.log(one.topic, one.partition).lastStableOffset ?? one.highWatermark,
       abortedTransactions: isolationLevel === 1 ? one.aborted : null,
       preferredReadReplica: one.preferredReplica,
     })).map(({ name, partitions }) => ({ topic: name, partitions }));

@@ -10,6 +10,8 @@ export class ScriptedLog {
   start = 0;
   /** The offset after the last message. */
   end = 0;
+  /** The first offset of an open transaction. Readers of committed messages are told that the log ends there. */
+  lastStableOffset: number | null = null;
   /** The first offset that is not only in remote storage. */
   localStart = 0;
   /** The response to OffsetForLeaderEpoch. */
@@ -51,8 +53,8 @@ export class ScriptedLog {
   }
 
   /** The response to ListOffsets. */
-  offsetAt(timestamp: number): number {
-    if (timestamp === LARGEST) return this.end;
+  offsetAt(timestamp: number, isCommittedOnly: boolean): number {
+    if (timestamp === LARGEST) return (isCommittedOnly ? this.lastStableOffset : null) ?? this.end;
     if (timestamp === NEWEST) return this.#entries.at(-1)?.offset ?? -1;
     return timestamp === SMALLEST_LOCAL ? Math.max(this.start, this.localStart) : this.start;
   }
