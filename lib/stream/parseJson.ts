@@ -1,10 +1,7 @@
 import { JSONParse } from 'json-with-bigint';
 
-/**
- * Matches 16 digits in a row, the length of 2^53. The digits are spelled out, because V8 can then skip ahead in the
- * text. `\d{16}` visits every character, and can take longer than `JSON.parse` itself.
- */
-const LONG_DIGITS = new RegExp(String.raw`\d`.repeat(16));
+/** An integer beyond 2^53 has at least 16 digits. */
+const LONG_DIGITS = /\d{16}/;
 
 /** Parses JSON like `JSON.parse`, but returns integers that a number may not hold exactly as bigints. */
 export function parseJson(text: string): unknown {
@@ -15,8 +12,9 @@ export function parseJson(text: string): unknown {
     );
   // JSON.parse comes first, because on Node 20 `JSONParse` accepts some invalid JSON, and is very slow to refuse other.
   const value: unknown = JSON.parse(text);
-  // `JSONParse` is eight times slower, so it is not called for digits that are only part of a string or a fraction.
-  return LONG_DIGITS.test(text) && contains(value, isUnsafeNumber) ? JSONParse(text) : value;
+  // `JSONParse` is eight times slower. The value is searched before the text, because that is faster, and because many
+  // strings and fractions have 16 digits too.
+  return contains(value, isUnsafeNumber) && LONG_DIGITS.test(text) ? JSONParse(text) : value;
 }
 
 /** Returns true if a result of `parseJson` has a bigint at any depth. */
@@ -28,14 +26,33 @@ function isUnsafeNumber(value: unknown): boolean {
   return typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
 }
 
-/** Searches without recursion, because JSON may be nested more deeply than the call stack allows. */
+/**
+ * Searches without recursion, because JSON may be nested more deeply than the call stack allows. This runs for each
+ * message, so it avoids `Object.values`, which would allocate an array for each object.
+ */
 function contains(root: unknown, isWanted: (value: unknown) => boolean): boolean {
-  const containers: object[] = [[root]];
-  for (const container of containers) {
-    for (const value of Object.values(container) as unknown[]) {
-      if (typeof value === 'object' && value !== null) containers.push(value);
-      else if (isWanted(value)) return true;
+  if (!isContainer(root)) return isWanted(root);
+  const pending: Container[] = [];
+  for (let next: Container | undefined = root; next !== undefined; next = pending.pop()) {
+    if (Array.isArray(next)) {
+      for (const value of next) {
+        if (isContainer(value)) pending.push(value);
+        else if (isWanted(value)) return true;
+      }
+    } else {
+      for (const key in next) {
+        // In this loop, V8 optimizes `hasOwnProperty` away, but not `Object.hasOwn`.
+        const value = Object.prototype.hasOwnProperty.call(next, key) ? next[key] : null;
+        if (isContainer(value)) pending.push(value);
+        else if (isWanted(value)) return true;
+      }
     }
   }
   return false;
+}
+
+type Container = unknown[] | Record<string, unknown>;
+
+function isContainer(value: unknown): value is Container {
+  return typeof value === 'object' && value !== null;
 }
