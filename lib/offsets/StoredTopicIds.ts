@@ -82,13 +82,16 @@ export class StoredTopicIds {
    */
   async store(written: readonly TopicPartition[]): Promise<void> {
     await inParallel(topicsOf(written), async (topic) => {
-      const id = this.#brokers.cached(topic);
-      if (id === null || this.#stored.has(topic)) return;
+      if (this.#stored.has(topic) || this.#brokers.cached(topic) === null) return;
       try {
         const [node, hasBrokers] = await Promise.all([this.#read(topic), this.#hasRegisteredBrokers()]);
-        if (node === null || hasBrokers) return;
         // Only an empty znode may be written. Writing a mark again would invalidate the offsets below it.
-        if (node.data.length === 0) await this.#replace(topic, node, { id });
+        if (node?.data.length === 0 && !hasBrokers) {
+          // Unless a broker responds, the brokers may be missing from ZooKeeper only because they are down.
+          const id = await this.#brokers.recent(topic);
+          if (id === null) return;
+          await this.#replace(topic, node, { id });
+        }
       } catch (error) {
         if (!ConnectorError.is(error)) throw error;
         if (error.retriable) return;

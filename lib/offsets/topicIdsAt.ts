@@ -5,6 +5,8 @@ import { NotKnownYet } from './OffsetStore';
 export interface BrokerTopicIds {
   /** Returns the id from the latest metadata. Null if it is unknown, or the brokers do not run in KRaft mode. */
   readonly cached: (topic: string) => string | null;
+  /** Like `cached`, but null unless a broker has just confirmed the topic. It waits only briefly, and never rejects. */
+  readonly recent: (topic: string) => Promise<string | null>;
   /** Like `cached`, but asks the brokers first. Resolves with an error if they lack the topic or disagree about it. */
   readonly confirmed: (topic: string, signal: AbortSignal) => Promise<string | null | NotKnownYet>;
 }
@@ -15,6 +17,11 @@ export function topicIdsAt(cluster: Cluster): BrokerTopicIds {
     metadata.versions?.isKraft === true ? metadata.topic(topic).identity.id : null;
   return {
     cached,
+    recent: async (topic) => {
+      const { identity } = metadata.topic(topic);
+      await cluster.confirmTopics(new Map([[topic, identity]]));
+      return identity.isConfirmed ? cached(topic) : null;
+    },
     confirmed: async (topic, signal) => {
       await cluster.refresh([{ name: topic, state: 'assumed' }], { signal, thorough: true });
       if (metadata.topic(topic).identity.isConfirmed) return cached(topic);

@@ -56,6 +56,15 @@ describe("a topic's id", () => {
     expect(nodeText()).toBe('');
   });
 
+  it('is stored by a later commit if no broker responds at the first', async () => {
+    const recent = jest.fn<Promise<string | null>, []>().mockResolvedValueOnce(null).mockResolvedValue('A');
+    const store = storeAt({ ...reporting('A'), recent });
+    await store.write([{ ...T0, nextOffset: 6 }]);
+    expect(nodeText()).toBe('');
+    await store.write([{ ...T0, nextOffset: 7 }]);
+    expect(nodeText()).toBe('{"id":"A"}');
+  });
+
   it.each([
     ['ZOOKEEPER_UNREACHABLE', '{"id":"A"}'],
     ['NO_AUTH', ''],
@@ -93,7 +102,7 @@ describe('offsets that were stored with another topic id', () => {
   it('are neither used nor discarded until the brokers confirm an id', async () => {
     withOffsets('{"id":"A"}');
     const error = new NotKnownYet('the brokers disagree');
-    const store = storeAt({ cached: () => 'B', confirmed: () => Promise.resolve(error) });
+    const store = storeAt({ ...reporting('B'), confirmed: () => Promise.resolve(error) });
     expect([await offsetsIn(store), nodeText()]).toEqual([[error, error], '{"id":"A"}']);
   });
 

@@ -20,7 +20,7 @@ interface Options {
 
 /** Returns brokers that agree on the id of every topic. */
 export function reporting(id: string | null): BrokerTopicIds {
-  return { cached: () => id, confirmed: () => Promise.resolve(id) };
+  return { cached: () => id, recent: () => Promise.resolve(id), confirmed: () => Promise.resolve(id) };
 }
 
 /** Creates a store for the group `g`. */
