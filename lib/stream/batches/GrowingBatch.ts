@@ -2,7 +2,7 @@ import type { Message } from '../../common/types';
 import { NO_HEADERS, type CurrentMessage, type MessageFields } from '../../kafka/records/MessageFields';
 import type { Receiver } from '../../kafka/records/RecordReader';
 import type { MessageDecoder } from '../decoders';
-import { headerBytesOf } from '../memory/messageBytes';
+import { HEADER_OBJECT_BYTES, headerBytesOf } from '../memory/messageBytes';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
 import { PlainMessage, type Origin } from '../PlainMessage';
 
@@ -45,9 +45,7 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
   }
 
   add(message: Message<K, V>, sizeBytes: number): void {
-    this.messages.push(message);
-    this.bytes += sizeBytes;
-    if (message.headers !== NO_HEADERS) this.maxBytes -= headerBytesOf(message);
+    this.#push(message, sizeBytes, message.headers === NO_HEADERS ? 0 : headerBytesOf(message));
   }
 
   receiveBuffers(
@@ -55,18 +53,26 @@ export class GrowingBatch<K, V> implements Receiver, Origin {
     key: Buffer | null,
     value: Buffer | null,
     sizeBytes: number,
+    headerBytes: number,
   ): boolean {
-    this.add(new PlainMessage(this, fields, key as K | null, value as V | null), sizeBytes);
+    this.#push(new PlainMessage(this, fields, key as K | null, value as V | null), sizeBytes, headerBytes);
     return this.hasRoom();
   }
 
-  receive(cursor: CurrentMessage, sizeBytes: number): boolean {
-    this.add(this.#decoder.read(this.#from, cursor), sizeBytes);
+  receive(cursor: CurrentMessage, sizeBytes: number, headerBytes: number): boolean {
+    this.#push(this.#decoder.read(this.#from, cursor), sizeBytes, headerBytes);
     return this.wantsMore(cursor);
   }
 
   /** A decoder may have ended the reading of the cursor, for example by calling seek. */
   wantsMore(cursor: CurrentMessage): boolean {
     return this.hasRoom() && this.#from.reader.isReading(cursor);
+  }
+
+  #push(message: Message<K, V>, sizeBytes: number, headerBytes: number): void {
+    this.messages.push(message);
+    this.bytes += sizeBytes;
+    const { headers } = message;
+    if (headers !== NO_HEADERS) this.maxBytes -= headerBytes + headers.length * HEADER_OBJECT_BYTES;
   }
 }
