@@ -60,7 +60,10 @@ describe.each([
 });
 
 describe('ConsumerGroupExample without optional arguments reads the existing messages without a warning', () => {
-  async function expectBacklog(brokers: Brokers, magic: 0 | 2, ...address: string[]): Promise<void> {
+  const PROGRESS = /^(rebalance \(|rebalanced in | {2}new_\S+ owns )/;
+  const FLAWLESS = { code: 0, messages: 50, distinct: 50, log: ['committed and left the group'] };
+
+  async function readBacklog(brokers: Brokers, magic: 0 | 2, ...address: string[]): Promise<unknown> {
     await brokers.createTopic('backlog', { partitions: 2 });
     const writer = new Producer({ brokers: brokers.brokers, magic });
     const values = Array.from({ length: 25 }, (_, n) => ({ value: String(n) }));
@@ -69,21 +72,22 @@ describe('ConsumerGroupExample without optional arguments reads the existing mes
 
     const example = start('ConsumerGroupExample.ts', ...address, '--group', 'new', '--topic', 'backlog');
     await until('all messages', () => example.stdout.length >= 50);
-    await expect(stopped(example, 'SIGINT')).resolves.toBe(0);
-    expect([example.stdout.length, new Set(example.stdout).size]).toEqual([50, 50]);
-    const isProgress = (line: string): boolean => /^(rebalance \(|rebalanced in |  new_\S+ owns )/.test(line);
-    expect(example.stderr.filter((line) => !isProgress(line))).toEqual(['committed and left the group']);
+    const code = await stopped(example, 'SIGINT');
+    const { stdout, stderr } = example;
+    const log = stderr.filter((line) => !PROGRESS.test(line));
+    return { code, messages: stdout.length, distinct: new Set(stdout).size, log };
   }
 
   it.each(['0.8.2.2', '0.9.0.1'])('on Kafka %s', async (kafka) => {
     // The server lengthens the default session, which could expire on a busy machine.
     const zookeeperProperties = { minSessionTimeout: '60000', maxSessionTimeout: '60000' };
     await using servers = await startCluster({ on: 'both', kafka, zookeeperProperties });
-    await expectBacklog(servers, 0, '--zookeeper', servers.zookeeperConnect);
+    expect(await readBacklog(servers, 0, '--zookeeper', servers.zookeeperConnect)).toEqual(FLAWLESS);
   });
 
   it('on Kafka 4.0.0', async () => {
     await using servers = await startCluster({ on: 'both', kafka: '4.0.0', kraft: true });
-    await expectBacklog(servers, 2, '--bootstrap-server', addressOf(servers)['bootstrap.servers']);
+    const address = addressOf(servers)['bootstrap.servers'];
+    expect(await readBacklog(servers, 2, '--bootstrap-server', address)).toEqual(FLAWLESS);
   });
 });

@@ -113,21 +113,23 @@ describe('an open transaction', () => {
 });
 
 describe("a loop with until: 'end'", () => {
+  const ENDS_EARLY = expect.stringMatching(/ends at an open transaction in orders\/0/) as string;
+
   it.each([
-    [
-      'warns once if it ends at an open transaction',
-      1,
-      [expect.stringMatching(/open transaction.*orders\/0/)],
-    ],
-    ['does not warn if it ends at the end of the log', null, []],
-  ])('%s', async (_, openAt, warnings) => {
+    { does: 'warns once if it ends at an open transaction', isOpen: true, stored: 0, read: [0] },
+    { does: 'warns if it starts at an open transaction', isOpen: true, stored: 1, read: [] },
+    { does: 'does not warn if it ends at the end of the log', isOpen: false, stored: 0, read: [0] },
+  ])('$does', async ({ isOpen, stored, read }) => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     broker.produce('orders', 0, 'before');
-    if (openAt !== null) beginTransaction(broker);
-    await using member = new MemberUnderTest(clusterOf([broker]));
+    if (isOpen) beginTransaction(broker);
+    // With nothing to read, the loop ends before the first fetch does.
+    const settings = { 'fetch.wait.max.ms': 20_000 };
+    await using member = new MemberUnderTest(clusterOf([broker]), { settings });
+    member.store.stored.set('orders/0', stored);
     await member.claim([0]);
     const offsets: number[] = [];
     await member.stream.forEach(({ offset }) => void offsets.push(offset), { until: 'end' });
-    expect([offsets, member.warnings]).toEqual([[0], warnings]);
+    expect([offsets, member.warnings]).toEqual([read, isOpen ? [ENDS_EARLY] : []]);
   });
 });
