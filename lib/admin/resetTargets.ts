@@ -10,6 +10,7 @@ import type { ClusterAccess } from './cluster/ClusterAccess';
 import { leaderOf, logBounds, offsetsAtTime, unknownTopic } from './cluster/logOffsets';
 import { assertStoresAgree, byPartition, positionsOf, STORES } from './groups/positions';
 import { assertExists, type GroupRecord } from './groups/readGroups';
+import { recreatedTopics } from './groups/recreatedTopics';
 import type { ResetOptions, ResetTarget } from './types';
 
 /** The start and end offsets of a partition's log. */
@@ -89,6 +90,13 @@ export async function targetOffsets(
   if (typeof to === 'string' || types.isDate(to)) return offsetsAt(access, logs, to);
   if ('offset' in to) return () => to.offset;
   const positions = positionsOf(record, access.storage);
+  const shifted = logs.map((log) => positions.get(keyOf(log))).filter((stored) => stored !== undefined);
+  const [recreated] = await recreatedTopics(access, record.group, shifted);
+  if (recreated !== undefined) {
+    throw wrongArguments([
+      `the offsets of topic "${recreated}" cannot be shifted, because they belong to an earlier topic of that name; choose another target`,
+    ]);
+  }
   return (log) => {
     const stored = positions.get(keyOf(log));
     if (stored === undefined) {

@@ -141,6 +141,17 @@ describe('a migration on KRaft brokers', () => {
     expect(await topic.readBy(group.join({ properties: SETTINGS.coordinator }))).toEqual(['a', 'b', 'c']);
   });
 
+  it("marks the recreation before it updates ZooKeeper's copy, which a later mark would invalidate", async () => {
+    await stopAtCoordinator();
+    topic.recreateWith('a', 'b', 'c');
+    await topic.readBy(group.join({ properties: SETTINGS.coordinator }));
+    await group.createTopics({ [`${group.topic}-other`]: 1 });
+    await group.join({ topics: { [`${group.topic}-other`]: 1 } });
+    const node = group.offset(0);
+    await group.until('the copy', () => cluster.znodes(node).get(node) === '3');
+    expect(topic.stored).toMatch(/^\{"topic_id":/);
+  });
+
   it("stores the topic's id with the copies of offsets that were committed only to Kafka", async () => {
     const member = await group.join({
       properties: { 'offsets.storage': 'kafka', 'dual.commit.enabled': false },
