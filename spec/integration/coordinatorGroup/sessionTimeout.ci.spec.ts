@@ -6,6 +6,7 @@ import { GROUP_G, numbered, untilReceived } from '../../support/group/embeddedGr
 import { TestGroup } from '../../support/group/TestGroup';
 import { withKeywords } from '../../support/keywords';
 import type { LocalMember } from '../../support/members/LocalMember';
+import { waitFor } from '../../support/waitFor';
 import { COOPERATIVE } from '../support/coordinatorOptions';
 
 const DEFAULT_SESSION = { 'session.timeout.ms': undefined };
@@ -64,7 +65,7 @@ describe('a member without session.timeout.ms', () => {
       await member.connector.addMessageStreams({ u: 1 });
       const restore = cluster.taps.of(1).drop('Heartbeat', 'member');
       // This wait is shorter than the session of 45 s.
-      const { error } = await group.until('the loss', () => member.eventsOf('session:lost')[0]);
+      const { error } = await waitFor(() => member.eventsOf('session:lost')[0], { description: 'the loss' });
       restore();
       expect(error?.message).toContain('session.timeout.ms (10000)');
     },
