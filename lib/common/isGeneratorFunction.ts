@@ -1,5 +1,5 @@
-/** What an error asks for in place of a generator function. */
-export const NO_GENERATOR = 'a plain or async function (the body of a generator function would never run)';
+/** How errors name a generator function that was given in place of a callback. */
+export const GENERATOR = 'a generator function, whose body would never run';
 
 /** Also true for an async generator function and, unlike `util.types.isGeneratorFunction`, for a bound one. */
 export function isGeneratorFunction(value: unknown): boolean {

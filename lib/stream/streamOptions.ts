@@ -1,5 +1,5 @@
 import { MAX_INT } from '../common/delay';
-import { isGeneratorFunction, NO_GENERATOR } from '../common/isGeneratorFunction';
+import { GENERATOR, isGeneratorFunction } from '../common/isGeneratorFunction';
 import type { Logger } from '../common/logger';
 import { shownValue } from '../common/shownValue';
 import type {
@@ -40,7 +40,7 @@ const until: Rule = (value) =>
     ? null
     : "'end' or a list of { topic, partition, nextOffset } with whole numbers, as admin.listOffsets returns it";
 const aFunction: Rule = (value) => {
-  if (isGeneratorFunction(value)) return NO_GENERATOR;
+  if (isGeneratorFunction(value)) return 'a plain or async function';
   return typeof value === 'function' ? null : 'a function';
 };
 const BATCH_RULES = {
@@ -123,14 +123,17 @@ export function assertLoopOptions(loop: keyof OptionsOfLoops, options: object): 
     const value: unknown = Reflect.get(options, name);
     const valid = value === undefined ? null : rule(value);
     if (valid === null) continue;
-    problems.push(
-      `${loop}: ${name} must be ${valid}, not ${typeof value === 'number' ? value : shownValue(value)}`,
-    );
+    problems.push(`${loop}: ${name} must be ${valid}, not ${shownOption(value)}`);
   }
   if (problems.length === 0) problems.push(...fillProblems(loop, options), ...retryProblems(loop, options));
   const wrongSignal = signalProblem(Reflect.get(options, 'signal'));
   if (wrongSignal !== null) problems.push(wrongSignal);
   if (problems.length > 0) throw wrongArguments(problems);
+}
+
+function shownOption(value: unknown): string {
+  if (typeof value === 'number') return String(value);
+  return isGeneratorFunction(value) ? GENERATOR : shownValue(value);
 }
 
 function fillProblems(loop: string, { minMessages, maxMessages, maxWaitMs }: BatchOptions): string[] {
@@ -171,7 +174,8 @@ export function signalProblem(signal: unknown): string | null {
 }
 
 export function assertWork(loop: 'forEach' | 'forEachBatch', work: unknown): void {
-  if (isGeneratorFunction(work)) throw wrongArguments([`${loop} takes ${NO_GENERATOR}`]);
+  if (isGeneratorFunction(work))
+    throw wrongArguments([`${loop} takes a plain or async function, not ${GENERATOR}`]);
   if (typeof work === 'function') return;
   const handler = ['eachMessage', 'eachBatch'].find((name) => name in Object(work));
   const got =

@@ -4,7 +4,7 @@
  */
 import { getEnvironmentData, parentPort, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 
-import { isGeneratorFunction, NO_GENERATOR } from '../../common/isGeneratorFunction';
+import { GENERATOR, isGeneratorFunction } from '../../common/isGeneratorFunction';
 import type { AttemptContext, Message, Work } from '../../common/types';
 import { packError, unpackError, type PackedError } from './packedError';
 import { unpack } from './packedMessages';
@@ -59,7 +59,8 @@ async function load(url: string): Promise<ThreadWork> {
   const { default: exported } = (await import(url)) as { default?: { default?: unknown } };
   // If the module was compiled from `export default` to CommonJS, the function is in `default.default`.
   const work = typeof exported === 'function' ? exported : exported?.default;
-  if (isGeneratorFunction(work)) throw new TypeError(`it must export ${NO_GENERATOR}`);
+  if (isGeneratorFunction(work))
+    throw new TypeError(`it must export a plain or async function, not ${GENERATOR}`);
   if (typeof work === 'function') return work as ThreadWork;
   throw new TypeError(
     'it must export a function, with "export default function (message) {}" or "module.exports = function (message) {}"',
