@@ -60,7 +60,8 @@ export interface ConnectorConfig {
 
   /**
    * How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at
-   * least 6 s. Brokers before Kafka 0.10.1 usually allow at most 30 s, so that is the default with them.
+   * least 6 s. If you do not set it, the member requests 30 s from brokers before Kafka 0.10.1, which usually
+   * allow no more, and 10 s from brokers that refuse its first request.
    *
    * With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms`
    * does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner
@@ -83,7 +84,8 @@ export interface ConnectorConfig {
   /**
    * The longest time that your code may take before it asks a stream for the next message. If it takes
    * longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member
-   * to rejoin (at least 1 s, and with the classic protocol at least the session timeout).
+   * to rejoin (at least 1 s). With `group.protocol=classic`, a rebalance waits at least `session.timeout.ms`
+   * and two heartbeat intervals.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -392,9 +394,10 @@ export interface ConnectorConfig {
   readonly 'fetch.max.wait.ms'?: number | string | undefined;
 
   /**
-   * With `read_committed` (Kafka 0.11 and later), you get no messages from aborted transactions. Reading
-   * waits at the first open transaction until it ends. `auto.offset.reset=largest` also starts at that
-   * transaction, not at the end of the log.
+   * With `read_committed`, you get no messages from aborted transactions. Reading waits at the first open
+   * transaction until it ends, with a warning after 30 s. `auto.offset.reset=largest` also starts at that
+   * transaction, not at the end of the log. `read_uncommitted` does not wait, and delivers all messages.
+   * Brokers before Kafka 0.11 have no transactions, so the setting makes no difference there.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_committed
    */
@@ -448,8 +451,8 @@ export interface ConnectorConfig {
 
   /**
    * The maximum number of messages in a batch of `batches` or `forEachBatch`. Their option `maxMessages`
-   * overrides this setting, and so does a larger `minMessages`. If you set it, batches no longer shrink to
-   * fit `rebalance.drain.timeout.ms`.
+   * overrides this setting, and so does a larger `minMessages`. If you set it, batches neither start with 32
+   * messages nor shrink to fit `rebalance.drain.timeout.ms`.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 1000
    */
@@ -492,15 +495,17 @@ export interface ConnectorConfig {
   /**
    * Where to start reading a partition whose committed offset is missing or out of range:
    *
-   * - `smallest` starts at the oldest message.
-   * - `largest` starts at the end of the log. It is the default without a `group.id`. After retention has
-   *   deleted the next message, it continues at the oldest one.
+   * - `smallest` starts at the oldest message. It is the default with a `group.id`.
+   * - `largest` starts at the end of the log. It is the default without a `group.id`. If retention has
+   *   deleted the next message, it continues at the oldest one instead.
    * - `by_duration:` goes back in time. For example, `by_duration:PT1H` starts at the messages from one hour
    *   ago.
    * - `none` does not start. The partition stops with an error until you call `seek`.
    *
    * A partition that is added while the group is reading its topic starts at its first message, even with
-   * `largest` or `by_duration`. With `none`, it stops with an error. See docs/reference/delivery.md.
+   * `largest` or `by_duration`. If you seek past the end of a partition that is being read, it continues at
+   * the end, even with `smallest` or `by_duration`. With `none`, the partition stops with an error in both
+   * cases. See docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: smallest
@@ -561,7 +566,9 @@ export interface ConnectorConfig {
   /**
    * `createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops
    * waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a
-   * backoff that doubles up to 30 s.
+   * backoff that doubles up to 30 s. Unless you set this, a member of a ZooKeeper group that has no
+   * partitions yet waits longer while their owner may still be finishing its messages, if that owner runs
+   * version 2.0 or later of this package.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -638,11 +645,14 @@ export interface ConnectorConfig {
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
    * listener. Set it above the time of your slowest call, as docs/guide/production.md explains.
    *
-   * If some members of a ZooKeeper group run the old Scala consumer, a long timeout can make their rebalances
-   * fail. Read docs/reference/jvm-groups.md before you raise it.
+   * While a ZooKeeper group has a member that runs the old Scala consumer or version 1.x of this package, the
+   * default is 2000, because Scala consumers give up after 6 s. A value that you set always applies, so read
+   * docs/reference/jvm-groups.md before you set one in such a group.
+   *
+   * With `group.membership=migrating`, the default is otherwise that of a coordinator group.
    *
    * In Kubernetes, the pod's grace period (30 s by default) must cover the whole shutdown: this timeout, the
-   * final commit, and leaving the group.
+   * final commit, the rebalance listener, and leaving the group.
    * - Allowed: a whole number from 0 to 2147483647 (ms)
    * - Allowed in coordinator groups: a whole number from 0 to 2147483647 (ms), less than the value of
    *   `max.poll.interval.ms`
