@@ -108,6 +108,15 @@ describe('ConsumerGroupExample in a pipe', () => {
   });
 });
 
+it('the example poisonMessages prints a value that contains a bigint', async () => {
+  cluster.createTopic('ids');
+  cluster.produce('ids', ['{"id":9007199254740993}']);
+  await using node = await start('poisonMessages', { topic: 'ids' });
+  await node.untilPrinted('{"id":"9007199254740993"}');
+  node.child.kill('SIGTERM');
+  expect(await node.exitCode()).toBe(0);
+});
+
 it('the demo stops a member cleanly without a signal, which would kill it on Windows', async () => {
   const settings = {
     zookeeper: cluster.zookeeperConnect,
