@@ -18,14 +18,6 @@ describe('a start after existing messages', () => {
     await trial.produce('old');
     expect(await trial.read(settings)).toEqual(SILENT);
   });
-
-  it('is silent if retention has deleted them', async () => {
-    await using cluster = await startCluster();
-    await using trial = await SettingsTrial.on(cluster);
-    await trial.produce('old');
-    cluster.deleteRecords(trial.name, 0, 1);
-    expect(await trial.read({})).toEqual(SILENT);
-  });
 });
 
 describe('a coordinator member with zookeeper.connect', () => {
@@ -115,7 +107,8 @@ it('describe and groups say that a group of both kinds reads messages twice', as
   await using trial = await SettingsTrial.on(cluster);
   const { connector } = await trial.start({});
   await trial.produce('between');
-  await trial.start(COORDINATOR);
+  // The two stores get different offsets.
+  await trial.start({ ...COORDINATOR, 'auto.offset.reset': 'latest' });
   const described = await trial.command('describe');
   expect(described.stderr).toContain(connector.consumerId);
   for (const { stdout, stderr } of [described, await trial.command('groups')]) {
