@@ -35,6 +35,9 @@ export function situationsOf(history: History): Record<string, number> {
       ({ end, from, next }) => end?.type === 'left at' && next?.from === from,
     ).length,
     'a loop that is left twice at a message': history.all('left twice').length,
+    'a message of a batch that stops for a drain': history
+      .all('left at')
+      .filter(({ member }) => history.traitsOf(member)?.loop === 'forEachBatch').length,
     'a late commit': lateCommitsOf(history).length,
     'a listener that a shutdown calls': history
       .all('releasing')

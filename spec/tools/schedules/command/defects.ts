@@ -427,6 +427,11 @@ export const DEFECTS: readonly Defect[] = [
     edits: [{ file: MANUAL, find: ' || partition.reader.jumps !== jumps', replace: '' }],
   },
   {
+    name: 'a batch that stops for a drain counts as done',
+    rule: 'only processed messages are committed',
+    edits: [{ file: 'lib/stream/forEach/Task.ts', find: 'this.#watchesDraining = true;', replace: '' }],
+  },
+  {
     name: 'shutdown without the listener',
     rule: 'the listener is called',
     edits: [{ file: 'lib/group/Handover.ts', find: 'this.#beforeLeaving(owned)', replace: 'null' }],

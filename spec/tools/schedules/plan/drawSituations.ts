@@ -80,6 +80,15 @@ function withListedEnds(draw: Draw, schedule: Schedule): Schedule {
   );
 }
 
+/** Lets the handlers of `forEachBatch` stop when a drain begins, if they get one batch of a partition at a time. */
+export function withStopsForDrain(schedule: Schedule): Schedule {
+  return withEachMember(schedule, (plan) => {
+    const { loop, order, habits } = plan;
+    const mayStop = loop === 'forEachBatch' && order === 'partition' && !habits.marks;
+    return mayStop ? { ...plan, habits: { ...habits, stopsForDrain: true } } : plan;
+  });
+}
+
 /** Lets the loops of `forEach` and `forEachBatch` delay some messages with `notBefore`. */
 export function withDelays(draw: Draw, schedule: Schedule): Schedule {
   return withEachMember(schedule, (plan) =>
