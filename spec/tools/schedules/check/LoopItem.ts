@@ -17,8 +17,8 @@ export interface LoopItem {
   readonly deliveredMs: number;
   /** The application has finished the item and asked for the next one, or has left its loop. */
   end: EntryOf<'processed' | 'left at'> | null;
-  /** Whether a seek or reset has moved the partition's position while the item was unfinished. */
-  isSuperseded: boolean;
+  /** When a seek or reset moved the partition's position while the item was unfinished; otherwise Infinity. */
+  supersededMs: number;
   /** Whether the member has released or lost the partition while the item was unfinished. It may have got it back. */
   isGivenUp: boolean;
   /** The calls of `commitOffsets` that applied to the item's stream or partition while it was in progress. */
@@ -54,6 +54,10 @@ export function itemOf(
       one.partition === partition &&
       one.from <= offset,
   );
+}
+
+export function offsetsOf({ from, to }: LoopItem): number[] {
+  return Array.from({ length: to - from }, (_, n) => from + n);
 }
 
 /** Whether `stream.commitOffsets()` has declared the item done while it was in progress. */
@@ -93,9 +97,9 @@ function itemsOf(history: History, member: string): LoopItem[] {
   const commits: CommitEntry[] = [];
   /** The partition of each seek, by the id of its call. */
   const seeks = new Map<number, string>();
-  const supersede = (partition = ''): void => {
+  const supersede = (atMs: number, partition = ''): void => {
     const item = unfinished.get(partition);
-    if (item !== undefined) item.isSuperseded = true;
+    if (item !== undefined) item.supersededMs = atMs;
     unfinished.delete(partition);
   };
 
@@ -133,10 +137,10 @@ function itemsOf(history: History, member: string): LoopItem[] {
             (item.end === null ? item.commitsDuring : item.commitsAfter).push(entry);
         break;
       case 'call ended':
-        if (entry.error === null) supersede(seeks.get(entry.id));
+        if (entry.error === null) supersede(entry.atMs, seeks.get(entry.id));
         break;
       case 'reset':
-        supersede(entry.partition);
+        supersede(entry.atMs, entry.partition);
         break;
       case 'released':
       case 'lost':
@@ -155,7 +159,7 @@ function newItem({ member, partition, offset, atMs }: EntryOf<'delivered'>, thre
     to: offset + 1,
     deliveredMs: atMs,
     end: null,
-    isSuperseded: false,
+    supersededMs: Infinity,
     isGivenUp: false,
     commitsDuring: [],
     commitsAfter: [],

@@ -19,9 +19,9 @@ const cache = new WeakMap<History, readonly LateCommit[]>();
 export function lateCommitsOf(history: History): readonly LateCommit[] {
   const found =
     cache.get(history) ??
-    loopItemsOf(history).flatMap(({ member, partition, to, end, isSuperseded, isGivenUp, commitsDuring }) => {
+    loopItemsOf(history).flatMap(({ member, partition, to, end, supersededMs, isGivenUp, commitsDuring }) => {
       const isAskedFor = commitsDuring.some(({ request }) => request.form === 'connector');
-      if (!isAskedFor || isSuperseded || end?.type !== 'processed') return [];
+      if (!isAskedFor || supersededMs < Infinity || end?.type !== 'processed') return [];
       const toMs = end.atMs + commitLimitMs(history.rules);
       return { member, partition, offset: to, isGivenUp, fromMs: end.atMs, toMs };
     });

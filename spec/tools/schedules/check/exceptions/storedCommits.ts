@@ -253,6 +253,18 @@ export const seekReplacesLateCommit = exception(
 );
 
 /**
+ * Allows a late commit to be delayed while a commit of the member is refused, as a coordinator does during a rebalance.
+ * The late commit waits behind the retries of that commit.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const lateCommitWaitsForRetries = exception(
+  (history, { member }: Ownership, { fromMs, toMs }: Period) =>
+    history
+      .of(member, 'commit')
+      .some((one) => one.outcome === 'refused' && one.atMs >= fromMs && one.sentMs <= toMs),
+);
+
+/**
  * Allows a late commit to be delayed or to fail, up to one session timeout after a fault that can make requests fail.
  * It is a commit like any other, except that the application gets a warning instead of an error.
  * See docs/reference/offsets.md#commit-offsets-manually.
