@@ -38,7 +38,7 @@ describe('the log', () => {
     events.emit('offset:reset', { ...at, from: null, to: 0, why: 'none' });
     events.emit('offset:reset', { ...at, from: 5, to: 9, why: 'out-of-range' });
     expect(lines.map((line) => line.split(':')[0])).toEqual(['info', 'warn']);
-    expect(lines[1]).toContain('orders/0 from offset 5 to 9');
+    expect(lines[1]).toContain('offset 5 is not in the log of orders/0, so reading continues at offset 9');
   });
 
   it.each(['zookeeper', 'coordinator'] as const)(

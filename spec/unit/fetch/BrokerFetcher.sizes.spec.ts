@@ -102,11 +102,12 @@ async function readPast(
 ): Promise<{ readonly got: string[]; readonly errors: ConnectorError[] }> {
   const got: string[] = [];
   const errors: ConnectorError[] = [];
+  const enough = new AbortController();
   while (got.length < count) {
     try {
-      for await (const { partition, offset } of stream) {
+      for await (const { partition, offset } of stream.messages({ signal: enough.signal })) {
         got.push(`${partition}@${offset}`);
-        if (got.length === count) break;
+        if (got.length === count) enough.abort();
       }
     } catch (error) {
       if (!ConnectorError.is(error)) throw error;

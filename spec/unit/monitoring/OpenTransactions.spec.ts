@@ -60,6 +60,11 @@ describe('an open transaction', () => {
     broker.produce('orders', 0, 'between');
     beginTransaction(broker);
     await readUpTo(member, 4);
+    // The response with the message may have left the broker before the transaction began.
+    await until(
+      'the new transaction',
+      () => member.consumption.claimed.get(member.at(0))?.fetch.highWatermark === 6,
+    );
     expect([0, 30_000].map(sample)).toEqual([[HELD_UP], [HELD_UP, HELD_UP]]);
     expect(reader.seen).toEqual(['0@0', '0@3']);
   });
