@@ -37,7 +37,8 @@ function count({ headers }: Message): void {
 }
 
 const LOOPS = {
-  forEachBatch: (stream) => stream.forEachBatch(({ messages }) => messages.forEach(count), END),
+  forEachBatch: (stream) =>
+    stream.forEachBatch(({ messages }) => messages.forEach(count), { ...END, maxMessages: 2000 }),
   'batches with minMessages': async (stream) => {
     for await (const { messages } of stream.batches({ ...END, minMessages: 2000 })) messages.forEach(count);
   },

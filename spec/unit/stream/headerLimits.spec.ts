@@ -42,17 +42,19 @@ describe.each<[string, SpecHeader[]]>([
     const value = Buffer.from('v');
     const records = Array.from({ length: count }, (__, offsetDelta) => ({ offsetDelta, value, headers }));
     feedRecords(a, encodeBatch({ baseOffset: 0, records }), count);
-    return stream;
+    return { stream, a };
   }
 
-  it.each<BatchOptions>([{}, { minMessages: 9, maxWaitMs: 600_000 }])(
+  it.each<BatchOptions>([{}, { minMessages: 9, maxWaitMs: 1000 }])(
     'ends early, with the options %j',
     async (options) => {
-      const stream = streamWith(6);
+      const { stream, a } = streamWith(6);
       const ending = new AbortController();
       const batches: number[][] = [];
+      const bufferedCounts: number[] = [];
       await stream.forEachBatch(
         ({ messages, nextOffset }) => {
+          bufferedCounts.push(a.reader.buffered.count);
           batches.push(messages.map(({ offset }) => offset));
           if (nextOffset === 6) ending.abort();
         },
@@ -62,6 +64,7 @@ describe.each<[string, SpecHeader[]]>([
         [0, 1, 2],
         [3, 4, 5],
       ]);
+      expect(bufferedCounts).toEqual([0, 0]);
       expect(stream.queue.totals).toMatchObject({ records: 6, bytes: 6 });
     },
   );
