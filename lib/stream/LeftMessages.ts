@@ -5,6 +5,14 @@ import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 type Settings = Pick<LoopSettings, 'threadId' | 'logger'>;
 
+interface LeftMessage {
+  readonly offset: number;
+  /** The partition's count of seeks and resets. After another one, the same offset is read anew, so counting starts over. */
+  readonly jumps: number;
+  /** How many times in a row a loop was left there. */
+  readonly count: number;
+}
+
 /**
  * Gives a new loop the message or batch at which the last `for await` loop was left. An iterator cannot tell `break`
  * from an error in the loop body, so that message may have failed.
@@ -14,8 +22,8 @@ type Settings = Pick<LoopSettings, 'threadId' | 'logger'>;
  */
 export class LeftMessages {
   readonly #settings: Settings;
-  /** For each partition, the offset at which a loop was last left, and how many times in a row. */
-  readonly #left = new WeakMap<PartitionTopicInfo, { readonly offset: number; readonly count: number }>();
+  /** For each partition, the message at which a loop was last left. */
+  readonly #left = new WeakMap<PartitionTopicInfo, LeftMessage>();
   #hasWarned = false;
 
   constructor(settings: Settings) {
@@ -31,8 +39,9 @@ export class LeftMessages {
     const offset = partition.repeatUnfinished();
     if (offset === null || !partition.isOwned) return;
     const last = this.#left.get(partition);
-    const count = last?.offset === offset ? last.count + 1 : 1;
-    this.#left.set(partition, { offset, count });
+    const { jumps } = partition.reader;
+    const count = last?.offset === offset && last.jumps === jumps ? last.count + 1 : 1;
+    this.#left.set(partition, { offset, jumps, count });
     if (count === 2) {
       const context = { topic: partition.topic, partition: partition.partition, offset };
       throw new ConnectorError('LOOP_LEFT_TWICE', this.#describe('left twice', partition, offset), context);

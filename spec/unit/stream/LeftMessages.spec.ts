@@ -146,6 +146,20 @@ describe('a program that takes one message per loop', () => {
     expect(warnings).toEqual([expect.stringContaining('was left at offset 0 of orders/0')]);
   });
 
+  it('counts from the start after a seek', async () => {
+    const { stream, a } = recordingParts();
+    const take = (): Promise<unknown> => {
+      const taking = takeOne(stream);
+      feed(a, 1);
+      return taking;
+    };
+    expect([await take(), await take()]).toEqual([0, 0]);
+    a.seek(0);
+    expect([await take(), await take(), await take()]).toMatchObject([0, 0, { code: 'LOOP_LEFT_TWICE' }]);
+    a.seek(0);
+    expect([await take(), await take(), await take()]).toMatchObject([0, 0, { code: 'LOOP_LEFT_TWICE' }]);
+  });
+
   it('gets the error even if two partitions take turns', async () => {
     const { stream, a, b } = recordingParts();
     for (const partition of [a, b, a]) {
