@@ -26,7 +26,13 @@ export function* leavingTwiceIsReported(history: History): Iterable<Violation> {
       one.member === member && one.partition === partition;
     const [first, second] = left.filter((one) => isOwn(one) && one.deliveredMs <= atMs).slice(-2);
     const sinceMs = errors.slice(0, errors.indexOf(error)).findLast(isOwn)?.atMs ?? -Infinity;
-    if (first && second && overlap(first, second) && sinceMs <= second.deliveredMs) continue;
+    if (
+      second !== undefined &&
+      first?.next === second &&
+      overlap(first, second) &&
+      sinceMs <= second.deliveredMs
+    )
+      continue;
     yield {
       rule,
       atMs,

@@ -253,16 +253,20 @@ export const seekReplacesLateCommit = exception(
 );
 
 /**
- * Allows a late commit to be delayed while a commit of the member is refused, as a coordinator does during a rebalance.
- * The late commit waits behind the retries of that commit.
+ * Extends the time for a late commit until the member's earlier calls of `commitOffsets` have ended, and while it sends
+ * one commit request after another. A late commit waits behind a commit that is slow, or that is retried because a
+ * coordinator refuses it during a rebalance.
  * See docs/reference/offsets.md#overlapping-commits.
  */
-export const lateCommitWaitsForRetries = exception(
-  (history, { member }: Ownership, { fromMs, toMs }: Period) =>
-    history
-      .of(member, 'commit')
-      .some((one) => one.outcome === 'refused' && one.atMs >= fromMs && one.sentMs <= toMs),
-);
+export const lateCommitWaitsForOthersMs = tolerance((history, { member, fromMs, toMs }: LateCommit) => {
+  const pending = callsOf(history).filter(
+    (one) => one.member === member && isCommit(one) && one.atMs <= fromMs,
+  );
+  let freeMs = Math.max(fromMs, ...pending.map(({ endMs }) => endMs));
+  for (const { sentMs, atMs } of history.of(member, 'commit'))
+    if (sentMs <= freeMs + CALL_LIMIT_MS) freeMs = Math.max(freeMs, atMs);
+  return Math.min(freeMs, toMs) - fromMs;
+});
 
 /**
  * Allows a late commit to be delayed or to fail, up to one session timeout after a fault that can make requests fail.
