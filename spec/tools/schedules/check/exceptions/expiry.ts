@@ -6,7 +6,7 @@
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
 import type { Ownership, PartitionHistory } from '../PartitionHistory';
-import type { Violation } from '../Violation';
+import type { Rule, Violation } from '../Violation';
 
 /**
  * Allows an offset in Kafka to expire if the partition's owner is in a ZooKeeper group with
@@ -95,10 +95,12 @@ function lastDelivery(
   return history.of(member, 'delivered').findLast((one) => one.atMs <= toMs && one.partition === partition);
 }
 
+const REPEAT_RULES: readonly Rule[] = ['nothing is repeated', 'offsets never go back'];
+
 /**
  * Allows repeats, skips and jumps of the stored offset in a partition, once offsets of its topic have expired and an
- * owner has then started without an offset. In that case the group starts like a new group. The rule "offsets last"
- * checks separately whether the expiry itself was allowed.
+ * owner has then started without an offset. In that case the group starts like a new group, so with `smallest` it may
+ * only repeat messages. The rule "offsets last" checks separately whether the expiry itself was allowed.
  * See docs/reference/delivery.md#how-long-offsets-last.
  */
 export const offsetsHaveExpired = exception(
@@ -107,6 +109,7 @@ export const offsetsHaveExpired = exception(
       .all('offset expired')
       .find(({ partition }) => topicOf(partition) === topicOf(name));
     if (expired === undefined || rule === 'in order') return false;
+    if (history.rules.reset === 'smallest' && !REPEAT_RULES.includes(rule)) return false;
     // An owner that finds no stored offset has position -1, or 0 if it believes that the partition is newly added.
     return ownerships.some(
       ({ fromMs, position }) => fromMs > expired.atMs && fromMs <= atMs && position <= 0,

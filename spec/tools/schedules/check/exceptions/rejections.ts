@@ -9,13 +9,18 @@ import { hadSlowStream } from './releases';
 
 /**
  * Allows a seek or commit to reject once its member has called `shutdown()`, which releases the partitions and closes
- * the connector.
+ * the connector. This does not apply to a commit of the listener that the shutdown has called and is waiting for.
  * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance and `CONNECTOR_CLOSED` in
  * docs/reference/errors.md#settings-and-calls.
  */
-export const callDuringShutdown = exception((history, { member, endMs }: Call) =>
-  history.isShuttingDown(member, endMs),
-);
+export const callDuringShutdown = exception((history, { member, origin, request, endMs }: Call) => {
+  if (!history.isShuttingDown(member, endMs)) return false;
+  if (request.kind !== 'commit' || origin.place !== 'listener') return true;
+  const isFlushing =
+    history.isShuttingDown(member, origin.sinceMs) &&
+    !history.of(member, 'released', 'lost').some(({ atMs }) => atMs >= origin.sinceMs && atMs <= endMs);
+  return !isFlushing;
+});
 
 /**
  * Allows a seek or commit for a specific partition to reject with `NOT_OWNED`, if the member does not own that
