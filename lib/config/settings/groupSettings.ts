@@ -77,7 +77,7 @@ export const GROUP_SETTINGS = {
     doc: [
       'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. If you do not set it, the member requests 30 s from brokers before Kafka 0.10.1, which usually allow no more, and 10 s from brokers that refuse its first request.',
       '',
-      'With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms` does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner when its heartbeats fail.',
+      'With `group.protocol=consumer`, the brokers set the session timeout. If you set a lower value, this member only stops delivering sooner when its heartbeats fail.',
     ].join('\n'),
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
@@ -97,7 +97,7 @@ export const GROUP_SETTINGS = {
     default: 300_000,
     min: 1,
     kinds: IN_COORDINATOR_GROUP,
-    doc: 'The longest time that your code may take before it asks a stream for the next message. If it takes longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member to rejoin (at least 1 s). With `group.protocol=classic`, a rebalance waits at least `session.timeout.ms` and two heartbeat intervals.',
+    doc: 'The longest time that your code may take before it asks a stream for the next message. After that, the stream loses its partitions. A rebalance also waits this long for the member to rejoin, but at least 1 s, and with `group.protocol=classic` at least `session.timeout.ms` plus two heartbeat intervals.',
     source: 'org.apache.kafka.clients.consumer.ConsumerConfig',
   },
   'consumer.id': {

@@ -18,7 +18,7 @@ export const REBALANCE_SETTINGS = {
     // Coordinator groups get more attempts, because their backoff is shorter, and a new coordinator takes seconds to
     // start.
     inCoordinatorGroups: { default: 50 },
-    doc: "`createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a backoff that doubles up to 30 s. Unless you set this, a member of a ZooKeeper group that has no partitions yet waits longer while their owner may still be finishing its messages, if that owner runs version 2.0 or later of this package.",
+    doc: 'After this many failed attempts at the first rebalance, `createMessageStreams` resolves anyway. The connector keeps retrying, with a backoff that doubles up to 30 s. Unless you set this, a ZooKeeper member without partitions also waits for an owner of version 2.0 or later that is finishing its messages.',
     source: 'kafka.consumer.ConsumerConfig',
   },
   'rebalance.backoff.ms': {
@@ -123,7 +123,7 @@ export const REBALANCE_SETTINGS = {
     doc: [
       'How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance listener. Set it above the time of your slowest call, as docs/guide/production.md explains.',
       '',
-      'While a ZooKeeper group has a member that runs the old Scala consumer or version 1.x of this package, the default is 2000, because Scala consumers give up after 6 s. A value that you set always applies, so read docs/reference/jvm-groups.md before you set one in such a group.',
+      'While a ZooKeeper group has Scala or 1.x members, the default is 2000, because Scala members give up after 6 s. A value that you set always applies, so read docs/reference/jvm-groups.md first.',
       '',
       'With `group.membership=migrating`, the default is otherwise that of a coordinator group.',
       '',

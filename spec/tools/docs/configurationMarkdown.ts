@@ -24,8 +24,8 @@ const withCoordinator = new ZookeeperConsumerConnector({
 A ZooKeeper group requires \`group.id\` and \`zookeeper.connect\`. A coordinator group requires \`group.id\`, \`group.membership\` and
 \`bootstrap.servers\`. All other settings are optional.
 
-ZooKeeper groups have the same defaults as the JVM connector (Kafka's old Scala consumer), and
-[coordinator groups](groups.md#which-kind-of-group-to-use) have mostly the same defaults as the Java consumer. You can also
+Most defaults are those of Kafka's old Scala consumer or, in [coordinator groups](groups.md#which-kind-of-group-to-use), of the Java
+consumer. \`auto.offset.reset\` and \`isolation.level\` differ from both. You can also
 [load a properties file](../guide/production.md#load-a-properties-file) that was written for either client.
 
 Options that are objects or functions, such as a logger, go into the [constructor's second argument](api/index.md#connectoroptions).
