@@ -4,10 +4,8 @@ import { addressOf } from '../support/group/everyKind';
 import { TestGroup } from '../support/group/TestGroup';
 import { memberScriptOf } from '../support/members/memberScriptOf';
 import type { NodeMember } from '../support/members/NodeMember';
+import { LAST_OF_VERSION_1 } from '../support/previousRelease';
 import { KraftTopic } from './support/KraftTopic';
-
-/** The commit of 1.5.1, the last release that stores no topic id with its first commit. */
-const WITHOUT_TOPIC_ID = 'b8a1c44e';
 
 describe('offsets in ZooKeeper on KRaft brokers, beside 1.5.1,', () => {
   let cluster: EmbeddedCluster;
@@ -15,7 +13,7 @@ describe('offsets in ZooKeeper on KRaft brokers, beside 1.5.1,', () => {
   let topic: KraftTopic;
 
   const joinOld = async (): Promise<NodeMember> =>
-    group.joinProcess({ script: await memberScriptOf(WITHOUT_TOPIC_ID) });
+    group.joinProcess({ script: await memberScriptOf(LAST_OF_VERSION_1) });
 
   beforeEach(async () => {
     cluster = await startCluster({ kafka: '4' });
@@ -49,7 +47,7 @@ describe('offsets in ZooKeeper on KRaft brokers, beside 1.5.1,', () => {
   it('are discarded once if the topic is recreated while both releases share the group', async () => {
     const members = [
       await group.join({ name: 'a' }),
-      await group.joinProcess({ name: 'b', script: await memberScriptOf(WITHOUT_TOPIC_ID) }),
+      await group.joinProcess({ name: 'b', script: await memberScriptOf(LAST_OF_VERSION_1) }),
     ] as const;
     const [current, old] = members;
     await topic.receivedBy(current);

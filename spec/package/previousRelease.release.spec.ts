@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import { startCluster } from '../support/cluster/startCluster';
-import { RELEASES } from '../support/previousRelease';
+import { PREVIOUS_RELEASE } from '../support/previousRelease';
 import { BUSY_MS, waitFor, withDeadline } from '../support/waitFor';
 import { npmInstall, ROOT, run } from './support/commands';
 import { TARBALL } from './support/tarball';
@@ -38,13 +38,22 @@ const COMPILER_OPTIONS = {
   exactOptionalPropertyTypes: true,
 };
 
+/** The changelog's upgrade steps that these programs need: a file, its old text, and the new text. */
+const UPGRADE_STEPS = [
+  ['spec/package/fixture/consumer.ts', 'toReadable({ highWaterMark: 4 })', 'toReadable()'],
+  ['spec/package/fixture/consumer.ts', '(message, { signal', '(message, { attempt: 1, signal'],
+  ['spec/package/fixture/consumer.ts', '(batch, { signal', '(batch, { attempt: 1, signal'],
+  ['spec/package/fixture/consumer.ts', '(message, null, { signal', '(message, null, { attempt: 1, signal'],
+] as const;
+
 interface Manifest {
   readonly files: readonly string[];
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
-describe.each(RELEASES)('the programs of %s, with the current package installed,', (release) => {
-  const readReleased = (file: string): Promise<string> => run('git', ['show', `${release}:${file}`], ROOT);
+describe('the programs of the previous release, with the current package installed,', () => {
+  const readReleased = (file: string): Promise<string> =>
+    run('git', ['show', `${PREVIOUS_RELEASE}:${file}`], ROOT);
   let folder: string;
   /** The examples that the release shipped, and the fixtures that use its types. */
   let programs: string[];
@@ -52,11 +61,18 @@ describe.each(RELEASES)('the programs of %s, with the current package installed,
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'previous-release-'));
     const { files, devDependencies } = JSON.parse(await readReleased('package.json')) as Manifest;
-    const fixtures = await run('git', ['ls-tree', '--name-only', release, 'spec/package/fixture/'], ROOT);
+    const fixtures = await run(
+      'git',
+      ['ls-tree', '--name-only', PREVIOUS_RELEASE, 'spec/package/fixture/'],
+      ROOT,
+    );
     programs = [...files, ...fixtures.split('\n')].filter((file) => file.endsWith('.ts'));
     for (const file of programs) {
       await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
-      await writeFile(path.join(folder, file), await readReleased(file));
+      let text = await readReleased(file);
+      for (const [name, before, after] of UPGRADE_STEPS)
+        if (name === file) text = text.replace(before, after);
+      await writeFile(path.join(folder, file), text);
     }
     const tools = TOOLS.filter((name) => name in devDependencies).map(
       (name) => `${name}@${String(devDependencies[name])}`,
@@ -66,7 +82,7 @@ describe.each(RELEASES)('the programs of %s, with the current package installed,
 
   afterAll(() => rm(folder, { recursive: true, force: true }));
 
-  it('compile', async () => {
+  it('compile after the upgrade steps', async () => {
     expect(programs).toEqual(
       expect.arrayContaining(['examples/ConsumerGroupExample.ts', 'spec/package/fixture/consumer.ts']),
     );

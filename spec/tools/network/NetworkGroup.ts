@@ -55,7 +55,6 @@ export class NetworkGroup extends TestGroup<NetworkCluster> {
     await this.joinOn('member1');
     await this.joinOn('member2');
     await this.settle();
-    await this.countFromNow();
   }
 
   async joinOn(host: Host): Promise<void> {

@@ -6,7 +6,7 @@ import { ZookeeperAdmin } from '../support/cluster/ZookeeperAdmin';
 import { TestGroup } from '../support/group/TestGroup';
 import { hangInFirstMessage, joinWithDefaults } from '../support/members/joinWithDefaults';
 import { memberScriptOf, sourcesOf } from '../support/members/memberScriptOf';
-import { LAST_WITHOUT_ANNOUNCEMENTS } from '../support/previousRelease';
+import { LAST_OF_VERSION_1 } from '../support/previousRelease';
 import { LONG_TIMEOUT } from '../support/zkconsumer';
 
 describe('beside the announcement of a current member, version 1.5.1', () => {
@@ -19,7 +19,7 @@ describe('beside the announcement of a current member, version 1.5.1', () => {
 
     const old = await group.joinProcess({
       name: 'a',
-      script: await memberScriptOf(LAST_WITHOUT_ANNOUNCEMENTS),
+      script: await memberScriptOf(LAST_OF_VERSION_1),
     });
     await group.until('the message', () => old.messages.length > 0);
 
@@ -34,7 +34,7 @@ describe('beside the announcement of a current member, version 1.5.1', () => {
     await using cluster = await startCluster();
     await using group = await TestGroup.on(cluster, { partitions: 2 });
     await using zookeeper = await ZookeeperAdmin.connect(group.zookeeperConnect);
-    const sources = await sourcesOf(LAST_WITHOUT_ANNOUNCEMENTS);
+    const sources = await sourcesOf(LAST_OF_VERSION_1);
     const { GroupAdmin } = jest.requireActual<typeof Admin>(path.join(sources, 'lib/admin'));
     const admin = new GroupAdmin({ 'zookeeper.connect': group.zookeeperConnect }, LONG_TIMEOUT);
     const { connector } = await joinWithDefaults(group, 'a');
