@@ -72,3 +72,8 @@ function meaningOf(title: string): Meaning {
   const plain = title.toLowerCase().replace(/[^\p{L}\d]/gu, '');
   return MEANINGS.find(([, pattern]) => pattern.test(plain))?.[0] ?? 'unknown';
 }
+
+/** True if the cell is what spreadsheets and pandas call a row of totals. A real topic may have such a name too. */
+export function isTotalLabel(cell: string): boolean {
+  return /^((grand |sub)?totals?|sum|all):?$/i.test(cell);
+}

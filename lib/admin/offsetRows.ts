@@ -1,12 +1,8 @@
+import { errorText } from '../common/errorText';
 import { excerpt } from '../common/excerpt';
-import { columnsOf, namesOtherFigure, type Columns } from './offsetColumns';
-import { isTotalLabel, looksLikeTotal } from './totalRows';
+import { columnsOf, isTotalLabel, namesOtherFigure, type Columns } from './offsetColumns';
 
-/*
- * Parses offsets files row by row, so that an invalid file is rejected at its first bad row and never fills the memory.
- */
-
-/** The maximum length of a line or JSON entry. It is twice the length of the longest possible group name. */
+/** The maximum length of a line. It is twice the length of the longest possible group name. */
 const MAX_ROW_CHARS = 1 << 16;
 /** How many rows of a spreadsheet may precede its header. */
 const MAX_TITLE_ROWS = 5;
@@ -31,10 +27,6 @@ const NO_OFFSET = /^(-|-1|unknown)$/;
  * `12.000` does not match, because its dot may be a thousands separator.
  */
 const ZERO_DECIMALS = /^(-?\d+)[.,]00?$/;
-/** Matches a leading comment in any of the styles that people add to JSON files. */
-const COMMENT = /^\s*((\/\/|#).*|\/\*[^]*?\*\/)/;
-
-export const TOTAL_ROW = { fields: [], leftOut: 'with a total' } as const;
 
 export interface Row {
   readonly where: string;
@@ -67,22 +59,14 @@ interface Header extends Columns {
 
 /** Detects the format of an offsets file, and returns its rows. */
 export function tableIn(text: string): Table {
-  const start = startOfJson(text) ?? text.search(/\S/);
-  if (text[start] === '{') throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
   // A bracket before a year starts a log line.
-  if (/^\[(?!\d{4}-)/.test(text.slice(start)))
-    return { unknownTitles: [], rows: () => jsonRows(text, start + 1) };
+  if (/^\s*(\{|\[(?!\d{4}-))/.test(text)) {
+    const rows = jsonRows(text);
+    return { unknownTitles: [], rows: () => rows };
+  }
   const header = headerOf(text);
   if (header === null) checkComments(text.slice(0, MAX_ROW_CHARS));
   return { unknownTitles: header?.unknownTitles ?? [], rows: () => textRows(text, header) };
-}
-
-/** Returns the index at which JSON starts after any leading comments, or null if the text is not JSON. */
-function startOfJson(text: string): number | null {
-  const head = text.slice(0, MAX_ROW_CHARS);
-  let rest = head;
-  while (COMMENT.test(rest)) rest = rest.replace(COMMENT, '');
-  return /^\s*(\[\s*[{\]]|\{\s*")/.test(rest) ? head.length - rest.trimStart().length : null;
 }
 
 /** True if the row has a number in the partition field, which distinguishes a data row from a title. */
@@ -166,8 +150,11 @@ function* textRows(text: string, header: Header | null): Generator<Row> {
   }
 }
 
-/** Returns a skipped row if the line is one that a tool prints besides its rows, and otherwise null. */
-function toolNoteIn({ where, text }: Line): Row | null {
+/** Returns a skipped row if the line is one that a tool or a spreadsheet adds to its rows, and otherwise null. */
+function toolNoteIn(line: Line): Row | null {
+  const { where, text } = line;
+  const [label = '', next] = cellsOf(text, separatorOf(line));
+  if (isTotalLabel(label) && next === '') return { where, text, fields: [], leftOut: 'with a total' };
   if (LOG_LINE.test(text)) return { where, text, fields: [], leftOut: 'with a log message' };
   if (NO_BROKER.test(text)) return { where, text, fields: [], leftOut: 'of a partition without a leader' };
   return BROKER_LINE.test(text) ? { where, text, fields: [], leftOut: 'of the list of brokers' } : null;
@@ -177,7 +164,7 @@ function plainRow(line: Line): Row {
   const { where, text } = line;
   const parts = NODE_LINE.exec(text)?.slice(1);
   const cells = parts?.map((part) => part.trim()) ?? cellsOf(text, separatorOf(line));
-  return { where, text, ...(looksLikeTotal(cells, cells) ? TOTAL_ROW : { fields: withWholeNumbers(cells) }) };
+  return { where, text, fields: withWholeNumbers(cells) };
 }
 
 /**
@@ -193,13 +180,10 @@ function rowBelow({ titles, separator, used }: Header, { where, text, raw }: Lin
   const cells = cellsOf(raw, separator);
   if (titles.every((title, n) => cells[n] === title))
     return { where, text, fields: [], leftOut: 'with the header again' };
+  // pandas puts the label into its index, an untitled first column, and fills all other cells of the row.
+  if (titles[0] === '' && isTotalLabel(cells[0] ?? ''))
+    return { where, text, fields: [], leftOut: 'with a total' };
   const fields = withWholeNumbers(used.map((n) => cells[n] ?? ''));
-  // Detect rows of totals. pandas puts the label "Total" into its index, an untitled first column. In a space-separated
-  // table, a row of totals has fewer cells than the header.
-  const isLabelled = isTotalLabel(cells[0] ?? '') && titles[0] === '';
-  const isShort = separator === undefined && cells.length < titles.length && cells.some(isTotalLabel);
-  if (isLabelled || (isShort && !isRowOfTool(titles, cells)) || looksLikeTotal(cells, fields))
-    return { where, text, ...TOTAL_ROW };
   // A space-separated row must have exactly as many cells as the header, because an empty cell or a two-word title
   // would shift the columns.
   const fits = separator === undefined ? cells.length === titles.length : cells.length <= titles.length;
@@ -235,46 +219,21 @@ function isRowOfTool(titles: readonly string[], cells: readonly string[]): boole
   );
 }
 
-function* jsonRows(text: string, first: number): Generator<Row> {
-  for (let start = first, number = 1; ; number += 1) {
-    const where = `entry ${number}`;
-    const end = endOfEntry(text, start);
-    const json = text.slice(start, end).trim();
-    const isLast = text[end] === ']';
-    if (number === 1 && isLast && json === '') return;
-    const { topic, partition, nextOffset } = entryOf(json) ?? {};
-    if (typeof topic !== 'string' || nextOffset === undefined)
-      throw new Error(`${where}: expected ${ENTRY}, but got ${excerpt(json)}`);
-    if (isLast ? text.slice(end + 1).trim() !== '' : text[end] !== ',')
-      throw new Error(`the JSON is malformed after ${where}; expected one complete list of ${ENTRY}`);
-    yield { where, text: json, fields: withWholeNumbers([topic, partition, nextOffset].map(String)) };
-    if (isLast) return;
-    start = end + 1;
-  }
-}
-
-/**
- * Returns the index of the comma or bracket that follows an entry of the JSON list. If there is none, it returns the
- * index at which the search stopped.
- */
-function endOfEntry(text: string, start: number): number {
-  const limit = Math.min(text.length, start + MAX_ROW_CHARS);
-  let [depth, isString] = [0, false];
-  for (let index = start; index < limit; index += 1) {
-    const char = text[index];
-    if (char === '"') isString = !isString;
-    else if (isString) index += char === '\\' ? 1 : 0;
-    else if (depth === 0 && (char === ',' || char === ']')) return index;
-    else if (char === '[' || char === '{') depth += 1;
-    else if (char === ']' || char === '}') depth -= 1;
-  }
-  return limit;
-}
-
-function entryOf(json: string): Readonly<Record<string, unknown>> | null {
+function jsonRows(json: string): Row[] {
+  let list: unknown;
   try {
-    return JSON.parse(json) as Readonly<Record<string, unknown>> | null;
-  } catch {
-    return null;
+    list = JSON.parse(json);
+  } catch (cause) {
+    throw new Error(`the JSON is malformed (${errorText(cause)}); expected one complete list of ${ENTRY}`, {
+      cause,
+    });
   }
+  if (!Array.isArray(list)) throw new Error(`it contains a JSON object; expected a list of ${ENTRY}`);
+  return list.map((entry: Readonly<Record<string, unknown>> | null, index) => {
+    const [where, text] = [`entry ${index + 1}`, JSON.stringify(entry)];
+    const { topic, partition, nextOffset } = entry ?? {};
+    if (typeof topic !== 'string' || nextOffset === undefined)
+      throw new Error(`${where}: expected ${ENTRY}, but got ${excerpt(text)}`);
+    return { where, text, fields: withWholeNumbers([topic, partition, nextOffset].map(String)) };
+  });
 }

@@ -11,8 +11,8 @@ import { wrongArguments } from '../common/wrongArguments';
 import { readProblem } from '../config/readProblem';
 import { isLegalTopicName } from '../zookeeper/paths';
 import { LeftOutRows } from './LeftOutRows';
-import { mayBeOffset, tableIn, TOTAL_ROW, type Row, type Table } from './offsetRows';
-import { isTotalLabel, RunningTotals } from './totalRows';
+import { isTotalLabel } from './offsetColumns';
+import { mayBeOffset, tableIn, type Row, type Table } from './offsetRows';
 import type { AdminOptions } from './types';
 
 /** The maximum size of an offsets file. It is enough for more than half a million partitions. */
@@ -101,9 +101,8 @@ function* checkedRows({ rows }: Table): Generator<Row> {
   let length: number | undefined;
   for (const row of rows()) {
     const { where, fields } = row;
-    const isShortTotal = fields.length < (length ?? 0) && fields.some(isTotalLabel);
-    if (row.leftOut !== undefined || isShortTotal) {
-      yield isShortTotal ? { ...row, ...TOTAL_ROW } : row;
+    if (row.leftOut !== undefined) {
+      yield row;
       continue;
     }
     const expected = `expected ${length === 4 ? 'group,' : ''}topic,partition,offset`;
@@ -144,7 +143,7 @@ function groupToTake(rows: Iterable<Row>, wanted: string | undefined): string | 
 
 function offsetsIn(rows: Iterable<Row>, group: string | null, leftOut: LeftOutRows): NextOffset[] {
   const offsets = new Map<string, NextOffset>();
-  const totals = new RunningTotals();
+  let sum = 0;
   for (const row of rows) {
     const { where, fields } = row;
     const reason = row.leftOut ?? (group === null || fields[0] === group ? null : 'of another group');
@@ -152,12 +151,12 @@ function offsetsIn(rows: Iterable<Row>, group: string | null, leftOut: LeftOutRo
       leftOut.add(reason, where);
       continue;
     }
-    const [topic = '', partition = '', offset = ''] = fields.slice(-3);
-    if (totals.isTotal(topic, partition, offset)) {
-      leftOut.add(TOTAL_ROW.leftOut, where);
-      continue;
-    }
     const at = offsetOf(row);
+    // A total that also adds up the partition column is a valid row. A real topic of that name starts with partition 0.
+    const isNewTopic = at.partition > 0 && !offsets.has(keyOf({ topic: at.topic, partition: 0 }));
+    if (isTotalLabel(at.topic) && isNewTopic && offsets.size > 0 && at.nextOffset === sum)
+      throw new Error(`${where} is ${excerpt(row.text)}, the total of the rows above it. Remove the row`);
+    sum += at.nextOffset;
     const key = keyOf(at);
     const earlier = offsets.get(key)?.nextOffset ?? at.nextOffset;
     if (earlier !== at.nextOffset)

@@ -10,8 +10,8 @@ import { lookUpOffset, type FoundOffset } from '../../fetch/lookUpOffset';
 import { offsetsOf } from '../../fetch/offsetSource';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE, TOPIC_AUTHORIZATION_FAILED } from '../../kafka/protocol/errorCodes';
+import { isTotalLabel } from '../offsetColumns';
 import type { ClusterAccess } from './ClusterAccess';
-import { isTotalLabel } from '../totalRows';
 
 /**
  * How long to retry offset lookups during a leader election. It takes a moment until a new leader appears in the

@@ -35,7 +35,6 @@ it.each<[string, string | Buffer]>([
     ',topic,partition,offset\n0,orders,0.0,12.0\n1,orders,1.0,0.0\n2,orders,2.0,-1.0',
   ],
   ['decimal commas', 'orders;0;12,00\norders;1;0,00'],
-  ['JSON below comments', `// saved today\n# by hand\n/* for\nbilling */ ${JSON.stringify(OFFSETS)}`],
   ['a row of sums', `${CLEAN}Total,,12`],
   ['a row of sums below a group', 'old,orders,0,12\nold,orders,1,0\nGrand Total,,,"1,200"'],
   ['separators within quotes', 'Note;Topic;Partition;Offset\n"a, b; c";orders;0;12\n;orders;1;0'],
@@ -90,9 +89,10 @@ it.each([
   ['orders,0.5,12.5', /the partition is "0.5"; .* in plain digits$/],
   ['orders,0,5\n,1,5', 'line 2: the topic is ""'],
   ['orders,0,5\norders,,5', 'line 2: the partition is ""'],
-  ['// saved today\n{"orders":1}', 'it contains a JSON object'],
-  ['[{"topic":"t","partition":0,"nextOffset":1}', 'the JSON is malformed after entry 1'],
-  ['[{"topic":"t","partition":0,"nextOffset":1}][]', 'the JSON is malformed after entry 1'],
+  ['{"orders":1}', 'it contains a JSON object'],
+  [`// saved today\n${JSON.stringify(OFFSETS)}`, /line 1: the topic is "\/\/"/],
+  ['[{"topic":"t","partition":0,"nextOffset":1}', 'the JSON is malformed'],
+  ['[{"topic":"t","partition":0,"nextOffset":1}][]', 'the JSON is malformed'],
   ['[]', 'it contains no offsets'],
   ['[null]', 'entry 1: expected { topic, partition, nextOffset }'],
 ])('an invalid offsets file is rejected with the reason: %j', async (content, reason) => {
@@ -126,6 +126,18 @@ it.each([
 });
 
 it.each([
+  `${CLEAN}Total,,12`,
+  `${CLEAN}"Grand Total";"";"12"`,
+  `Total,,12\n${CLEAN}`,
+  'billing,orders,0,12\nbilling,orders,1,0\nTotal,,1,12',
+  ',topic,partition,offset\n0,orders,0,12\n1,orders,1,0\nTotal,ordersorders,1,12',
+])('the row of totals in %j is skipped with a warning', async (content) => {
+  const warn = jest.fn();
+  expect(await load(content, warn)).toEqual(OFFSETS);
+  expect(warn.mock.calls.join()).toContain('1 row is left out: 1 with a total');
+});
+
+it.each([
   `${CLEAN}Total,1,12`,
   `${CLEAN}Total,1.0,12.0`,
   `${CLEAN}All,1,12.0`,
@@ -136,24 +148,12 @@ it.each([
   `${CLEAN},,12`,
   `${CLEAN}Summe,,12`,
   `${CLEAN}合计,1,12`,
-  `Total,,12\n${CLEAN}`,
-  'billing,orders,0,12\nbilling,orders,1,0\nTotal,,1,12',
+  'orders,0,0\norders,1,0\nTotal,1,0.0',
+  'a,0,1\na,1,2\nSubtotal,1,3\nb,0,4\nb,1,5\nSubtotal,1,9\nTotal,2,12',
   'billing,orders,0,12\nbilling,orders,1,0\nTotal,1,12',
-  'Topic Partition Offset Lag\norders 0 12 1\norders 1 0 1\nTotal 12 2',
-  ',topic,partition,offset\n0,orders,0,12\n1,orders,1,0\nTotal,ordersorders,1,12',
-])('the row of totals in %j is skipped with a warning', async (content) => {
-  const warn = jest.fn();
-  expect(await load(content, warn)).toEqual(OFFSETS);
-  expect(warn.mock.calls.join()).toContain('1 row is left out: 1 with a total');
-});
-
-it('a row of totals is skipped even if all offsets are zero', async () => {
-  expect(await load('orders,0,0\norders,1,0\nTotal,1,0.0')).toHaveLength(2);
-});
-
-it('rows of subtotals are skipped', async () => {
-  const rows = 'a,0,1\na,1,2\nSubtotal,1,3\nb,0,4\nb,1,5\nSubtotal,1,9\nTotal,2,12';
-  expect(await load(rows)).toMatchObject([1, 2, 4, 5].map((nextOffset) => ({ nextOffset })));
+  'Topic Partition Offset Lag\norders 0 12 1\nTotal 12 2',
+])('the unusual total in %j is rejected with its line number', async (content) => {
+  await expect(load(content)).rejects.toThrow(/: line 3\b/);
 });
 
 it('a topic named "1.0" is not mistaken for a number', async () => {
@@ -163,6 +163,7 @@ it('a topic named "1.0" is not mistaken for a number', async () => {
 it('a topic named "total" is not mistaken for a row of totals', async () => {
   expect(await load('orders,0,5\ntotal,0,5')).toHaveLength(2);
   expect(await load('orders,0,5\ntotal,0,5\ntotal,1,10')).toHaveLength(3);
+  expect(await load('orders,0,5\ntotal,1,7')).toHaveLength(2);
 });
 
 it.each([
@@ -198,11 +199,11 @@ it.each([
 it.each([
   ['2026-01-01 12:00:00 INFO some line of a log\n', 'line 1 is "2026-01-01'],
   ['a,b,c\n', 'line 1: the partition is "b"'],
-  ['[{},', 'entry 1: expected'],
-  ['[', 'entry 1: expected'],
-  ['{"level":30}\n', 'it contains a JSON object'],
+  ['[{},', 'the JSON is malformed'],
+  ['[', 'the JSON is malformed'],
+  ['{"level":30}\n', 'the JSON is malformed'],
   ['a,', 'line 1 is too long'],
-])('a large file that repeats %j is rejected at its first line or entry', async (piece, reason) => {
+])('a large file that repeats %j is rejected with the reason', async (piece, reason) => {
   await expect(load(piece.repeat(1000) + 'x'.repeat(100_000))).rejects.toThrow(reason);
 });
 
