@@ -168,13 +168,10 @@ export interface AttemptContext extends WorkContext {
  * A function that processes a message or a batch. The item counts as processed when the function has returned and its
  * promise, if any, has resolved.
  */
-export type Work<Item, Context = WorkContext> = (item: Item, context: Context) => unknown;
+export type Work<Item> = (item: Item, context: AttemptContext) => unknown;
 
-/**
- * The second argument of the function that `forEachBatch` calls. At run time, the object also has the fields of
- * `AttemptContext`.
- */
-export interface BatchContext extends WorkContext {
+/** The second argument of the function that `forEachBatch` calls. */
+export interface BatchContext extends AttemptContext {
   /**
    * A signal that asks the handler to finish soon. It is aborted when a rebalance or a shutdown is waiting for the
    * handler, or when the `signal` option of `forEachBatch` is aborted. The handler can then report its progress with
@@ -200,13 +197,10 @@ export interface BatchContext extends WorkContext {
 /**
  * A function that processes a batch. It can call `context.markProcessed` to report that it has processed only a part.
  */
-export type BatchWork<K = Buffer, V = Buffer, Context = BatchContext> = (
-  batch: MessageBatch<K, V>,
-  context: Context,
-) => unknown;
+export type BatchWork<K = Buffer, V = Buffer> = (batch: MessageBatch<K, V>, context: BatchContext) => unknown;
 
-/** The third argument of `onFailure`. At run time, the object also has the fields of `AttemptContext`. */
-export interface FailureContext<Raw = Message> extends WorkContext {
+/** The third argument of `onFailure`. */
+export interface FailureContext<Raw = Message> extends AttemptContext {
   /** The message or batch with undecoded keys and values, for example to send to a dead-letter topic. */
   readonly raw: Raw;
 }
@@ -245,9 +239,7 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    * decoder throws. If this function resolves, the message counts as processed. If it throws, the loop rejects with
    * that error.
    */
-  onFailure?:
-    | ((item: Item | Raw, error: unknown, context: FailureContext<Raw> & AttemptContext) => unknown)
-    | undefined;
+  onFailure?: ((item: Item | Raw, error: unknown, context: FailureContext<Raw>) => unknown) | undefined;
   /**
    * Returns the earliest time at which a message may be processed, in milliseconds since 1970. The message's partition
    * waits until then, while other partitions continue. The function receives the undecoded message. If it throws or
@@ -317,15 +309,12 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
    * last attempt for a message fails and there is no `onFailure`, the promise rejects after the running calls have
    * finished, and the next loop starts with the failed message.
    */
-  forEach(work: Work<Message<K, V>, AttemptContext>, options?: ForEachOptions<Message<K, V>>): Promise<void>;
+  forEach(work: Work<Message<K, V>>, options?: ForEachOptions<Message<K, V>>): Promise<void>;
   /**
    * Calls `work` for each batch of consecutive messages of one partition. In all other respects it works like
    * `forEach`.
    */
-  forEachBatch(
-    work: BatchWork<K, V, BatchContext & AttemptContext>,
-    options?: ForEachBatchOptions<K, V>,
-  ): Promise<void>;
+  forEachBatch(work: BatchWork<K, V>, options?: ForEachBatchOptions<K, V>): Promise<void>;
   /**
    * Commits the offsets of this stream's partitions only. During a `for await` loop, the commit includes the current
    * message or batch, so call this method from the loop body, not from a timer. With `forEach`, it commits up to the
@@ -344,10 +333,9 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
    * Some stages read ahead of the later ones: Transforms, operators such as `map`, and an async generator before a
    * Writable whose `highWaterMark` is above 1. A message that fails in or after them may already count as processed.
    *
-   * The Readable never reads ahead, regardless of the `highWaterMark` option, because fetched messages are already
-   * queued.
+   * The Readable never reads ahead, because fetched messages are already queued.
    */
-  toReadable(options?: { signal?: AbortSignal | undefined; highWaterMark?: number | undefined }): Readable;
+  toReadable(options?: { signal?: AbortSignal | undefined }): Readable;
   /** Stops delivering messages until `resume` is called. Fetching continues until the stream's queue is full. */
   pause(): void;
   /** Continues delivering messages after `pause`. */

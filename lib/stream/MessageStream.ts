@@ -7,8 +7,6 @@ import type { Lease } from '../common/lease';
 import { keyOf } from '../common/partitionNames';
 import { tracers, type WorkTrace } from '../common/tracing';
 import type {
-  AttemptContext,
-  BatchContext,
   BatchOptions,
   BatchWork,
   ForEachBatchOptions,
@@ -126,28 +124,20 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return new PullLoop<K, V, MessageBatch<K, V>>(this, 'batches', options);
   }
 
-  toReadable(
-    options: { signal?: AbortSignal | undefined; highWaterMark?: number | undefined } = {},
-  ): Readable {
+  toReadable(options: { signal?: AbortSignal | undefined } = {}): Readable {
     assertLoopOptions('toReadable', options);
     const { signal } = options;
     return new MessageReadable(this.messages(signal === undefined ? {} : { signal }));
   }
 
-  async forEach(
-    work: Work<Message<K, V>, AttemptContext>,
-    options: ForEachOptions<Message<K, V>> = {},
-  ): Promise<void> {
+  async forEach(work: Work<Message<K, V>>, options: ForEachOptions<Message<K, V>> = {}): Promise<void> {
     assertWork('forEach', work);
     assertLoopOptions('forEach', options);
     const plan = messagePlan(tracedWork(work, this.settings), options, this);
     await new ForEachLoop(this, plan, options).run();
   }
 
-  async forEachBatch(
-    work: BatchWork<K, V, BatchContext & AttemptContext>,
-    options: ForEachBatchOptions<K, V> = {},
-  ): Promise<void> {
+  async forEachBatch(work: BatchWork<K, V>, options: ForEachBatchOptions<K, V> = {}): Promise<void> {
     assertWork('forEachBatch', work);
     assertLoopOptions('forEachBatch', options);
     const call = markingWork(tracedWork(work, this.settings), this.settings.logger);

@@ -72,7 +72,7 @@ const RULES: {
 } = {
   messages: { until },
   batches: { ...BATCH_RULES, until },
-  toReadable: { highWaterMark: wholeFrom(0) },
+  toReadable: {},
   forEach: FOR_EACH_RULES,
   forEachBatch: {
     ...FOR_EACH_RULES,

@@ -82,8 +82,8 @@ export function encodeStickyData({ owned, generation }: Claims, report: Buffer):
  * Decodes the user data of Java's StickyAssignor, which is a member's previous assignment. Members that use this
  * package embed extra data in it, which is returned as `report`.
  *
- * Two older formats are accepted too. Java's first version of the format has no generation. Earlier releases of this
- * package appended the extra data at the end. If the format is unknown, the result has no owned partitions.
+ * Java's first version of the format, which has no generation, is accepted too. If the format is unknown, the result
+ * has no owned partitions.
  */
 export function decodeStickyData(bytes: Buffer): Claims & { readonly report: Buffer } {
   const reader = new ByteReader(bytes);
@@ -91,8 +91,7 @@ export function decodeStickyData(bytes: Buffer): Claims & { readonly report: Buf
   if (topics === null) return { ...NO_CLAIMS, report: NO_USER_DATA };
   const generation = ifPresent(() => reader.int32(), -1);
   const pieces = topics.flatMap(({ name, partitions }) => (partitions.length === 0 ? Buffer.from(name) : []));
-  const tail = bytes.subarray(bytes.length - reader.remainingBytes);
-  return { owned: partitionsIn(topics), generation, report: Buffer.concat([...pieces, tail]) };
+  return { owned: partitionsIn(topics), generation, report: Buffer.concat(pieces) };
 }
 
 export function encodeAssignment({ partitions, userData }: MemberPartitions): Buffer {

@@ -1,7 +1,7 @@
 import type { Logger } from '../../common/logger';
 import { keyOf } from '../../common/partitionNames';
 import { shownValue } from '../../common/shownValue';
-import type { AttemptContext, BatchContext, BatchWork, Message, MessageBatch } from '../../common/types';
+import type { BatchContext, BatchWork, Message, MessageBatch } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
 import type { Call } from './plans';
 import type { Task } from './Task';
@@ -10,10 +10,7 @@ import type { Task } from './Task';
  * Wraps a `forEachBatch` callback so that each call gets its own context with `markProcessed`. A call of
  * `markProcessed` that comes after the callback has ended is ignored, so it cannot affect another batch.
  */
-export function markingWork<K, V>(
-  work: BatchWork<K, V, BatchContext & AttemptContext>,
-  logger: Logger,
-): Call<MessageBatch<K, V>> {
+export function markingWork<K, V>(work: BatchWork<K, V>, logger: Logger): Call<MessageBatch<K, V>> {
   let hasWarned = false;
   const warnOfLateMark = (name: string): void => {
     if (hasWarned) return;
@@ -46,7 +43,7 @@ export function markingWork<K, V>(
  * The context object for one call of a `forEachBatch` callback. Its abort signals are own properties, so that
  * `{ ...context }` copies them. It is a class, because an object literal with getters would be much slower.
  */
-class CallContext implements BatchContext, AttemptContext {
+class CallContext implements BatchContext {
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
     get(this: CallContext) {

@@ -5,7 +5,7 @@
 import { getEnvironmentData, parentPort, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 
 import { GENERATOR, isGeneratorFunction } from '../../common/isGeneratorFunction';
-import type { AttemptContext, Message, Work } from '../../common/types';
+import type { Message, Work } from '../../common/types';
 import { packError, unpackError, type PackedError } from './packedError';
 import { unpack } from './packedMessages';
 import { SharedProgress } from './SharedProgress';
@@ -18,7 +18,7 @@ import {
   type ThreadSetup,
 } from './threadMessages';
 
-type ThreadWork = Work<Message, AttemptContext>;
+type ThreadWork = Work<Message>;
 
 /** Deno's `receiveMessageOnPort` throws for the parent's port. There, only work that awaits can notice an abort. */
 const CAN_POLL = process.versions['deno'] === undefined;

@@ -140,7 +140,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       expect(got).toEqual([0, 1, 2]);
 
       const abort = new AbortController();
-      const second = member.stream().toReadable({ signal: abort.signal, highWaterMark: 1 });
+      const second = member.stream().toReadable({ signal: abort.signal });
       const read: number[] = [];
       second.on('data', (message: Message) => read.push(message.offset));
       await waitFor(() => read.at(-1) === 5, { timeoutMs: LIMIT_MS, description: 'the remaining messages' });

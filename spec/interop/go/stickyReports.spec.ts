@@ -1,18 +1,13 @@
-// With `sticky`, members of e167d07f have their reports in another place, and Sarama passes on none.
+// With `sticky`, a Sarama leader passes on no reports.
 import { cluster, LATEST, tap, useTappedBroker } from '../../real/support/coordinators';
 import { joinGo } from '../../support/go/goPrograms';
 import { LOADED, type LoadedGroup } from '../../support/group/loadedGroup';
-import { FLAWLESS, NO_AUTO_COMMIT, TestGroup } from '../../support/group/TestGroup';
-import { memberScriptOf } from '../../support/members/memberScriptOf';
+import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { Generations } from '../support/Generations';
-import { listing, ours } from '../support/stickyClients';
+import { ours } from '../support/stickyClients';
 
 const JOIN = {
   current: ours('sticky', LATEST),
-  earlier: async (group: LoadedGroup, name: string) => {
-    const properties = { ...listing('sticky'), ...NO_AUTO_COMMIT, ...LATEST };
-    return group.joinProcess({ name, script: await memberScriptOf('e167d07f'), properties });
-  },
   sarama: (group: LoadedGroup) => joinGo(group, 'sarama', 'sticky'),
 };
 
@@ -20,9 +15,6 @@ useTappedBroker('4.4.0');
 
 it.each([
   [['current'], 'current'],
-  [['current'], 'earlier'],
-  [['earlier'], 'current'],
-  [['earlier', 'current'], 'earlier'],
   [['sarama', 'current'], 'current'],
 ] as const)(
   'partitions that are added beside %j are read from their start by a new member: %s',

@@ -61,9 +61,6 @@ const READERS: Record<string, (stream: MessageStream<Buffer, Buffer>, work: Work
   'a loop': async (stream, work) => {
     for await (const message of stream.toReadable()) await work.on(message as Message);
   },
-  'a loop with a highWaterMark': async (stream, work) => {
-    for await (const message of stream.toReadable({ highWaterMark: 16 })) await work.on(message as Message);
-  },
   'a pipeline to a Writable': (stream, work) => pipeline(stream.toReadable(), work.writable(1)),
   'a pipeline to a Writable that buffers': (stream, work) => pipeline(stream.toReadable(), work.writable(16)),
   'a pipeline with an async generator in between': (stream, work) =>
@@ -144,33 +141,30 @@ describe('MessageReadable', () => {
     expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([2, 1]);
   });
 
-  it.each([undefined, 1, 16])(
-    'takes no message before its reader requests one, with the highWaterMark %s',
-    async (highWaterMark) => {
-      const { stream, a } = parts();
-      feed(a, 5);
-      const readable = stream.toReadable({ ...(highWaterMark !== undefined && { highWaterMark }) });
-      expect(await isPending(new Promise((resolve) => readable.once('close', resolve)))).toBe(true);
-      expect(a.reader.deliveredOffset).toBe(0);
-      const callbacks: (() => void)[] = [];
-      const slow = new Writable({
-        objectMode: true,
-        highWaterMark: 1,
-        write: (_message, _encoding, callback) => callbacks.push(callback),
+  it('takes no message before its reader requests one', async () => {
+    const { stream, a } = parts();
+    feed(a, 5);
+    const readable = stream.toReadable();
+    expect(await isPending(new Promise((resolve) => readable.once('close', resolve)))).toBe(true);
+    expect(a.reader.deliveredOffset).toBe(0);
+    const callbacks: (() => void)[] = [];
+    const slow = new Writable({
+      objectMode: true,
+      highWaterMark: 1,
+      write: (_message, _encoding, callback) => callbacks.push(callback),
+    });
+    readable.pipe(slow);
+    for (let messages = 1; messages <= 3; messages += 1) {
+      await waitFor(() => callbacks.length === messages, {
+        timeoutMs: WAIT_LIMIT_MS,
+        description: 'a message',
       });
-      readable.pipe(slow);
-      for (let messages = 1; messages <= 3; messages += 1) {
-        await waitFor(() => callbacks.length === messages, {
-          timeoutMs: WAIT_LIMIT_MS,
-          description: 'a message',
-        });
-        expect(await isPending(new Promise((resolve) => slow.once('drain', resolve)))).toBe(true);
-        expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([messages, messages - 1]);
-        callbacks.at(-1)?.();
-      }
-      readable.destroy();
-    },
-  );
+      expect(await isPending(new Promise((resolve) => slow.once('drain', resolve)))).toBe(true);
+      expect([a.reader.deliveredOffset, a.reader.processedOffset]).toEqual([messages, messages - 1]);
+      callbacks.at(-1)?.();
+    }
+    readable.destroy();
+  });
 
   it('calls a "readable" listener again if it reads one message each time', async () => {
     const { stream, a } = parts();
@@ -282,10 +276,8 @@ describe('MessageReadable', () => {
     readable.destroy();
   });
 
-  it('rejects a highWaterMark that is not a non-negative integer', () => {
-    const { stream } = parts();
-    for (const highWaterMark of [-1, 0.5, Number.NaN]) {
-      expect(connectorErrorOf(() => stream.toReadable({ highWaterMark })).code).toBe('CONFIG_INVALID');
-    }
+  it('rejects the option highWaterMark, since it never reads ahead', () => {
+    const options = { signal: undefined, highWaterMark: 16 };
+    expect(connectorErrorOf(() => parts().stream.toReadable(options)).code).toBe('CONFIG_INVALID');
   });
 });

@@ -58,8 +58,7 @@ describe('the options', () => {
     ['messages', { sginal: 1 }, /"sginal".*messages.*"signal"/],
     ['messages', { maxMessages: 1 }, /"maxMessages".*messages.*signal, until/],
     ['batches', { maxMesages: 1 }, /"maxMesages".*batches.*"maxMessages"/],
-    ['toReadable', { highWatermark: 1 }, /"highWatermark".*toReadable.*"highWaterMark"/],
-    ['toReadable', { objectMode: true }, /"objectMode".*toReadable.*signal, highWaterMark/],
+    ['toReadable', { highWaterMark: 1 }, /"highWaterMark".*toReadable.*signal/],
     ['batches', { maxWaitMs: 5 }, /maxWaitMs needs minMessages/],
     [
       'batches',
@@ -89,6 +88,6 @@ describe('the options', () => {
     expect(() =>
       assertLoopOptions('batches', { maxMessages: 5, minMessages: 5, maxWaitMs: 0 }),
     ).not.toThrow();
-    expect(() => assertLoopOptions('toReadable', { highWaterMark: 5 })).not.toThrow();
+    expect(() => assertLoopOptions('toReadable', { signal: new AbortController().signal })).not.toThrow();
   });
 });

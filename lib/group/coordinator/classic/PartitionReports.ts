@@ -49,7 +49,7 @@ export class PartitionReports {
       const report = decodeReport(members[0][1]);
       return report === null ? [] : [{ memberIds: members.map(([memberId]) => memberId), ...report }];
     });
-    const merged = await this.#merge(reports);
+    const merged = mergeReports(reports);
     const disagrees = ({ known }: PartitionReport, at: TopicPartition): boolean =>
       known.has(at.topic) && isNew(at, known) !== isNew(at, merged.known);
     const disputed = await this.#withoutOffset(
@@ -90,23 +90,6 @@ export class PartitionReports {
     // leader.
     if (hasJoinedBefore && !this.#old.hasClaimed) this.#old.confirm(known);
     this.#old.adopt(new Map([...known].filter(([topic]) => this.#topics.has(topic))));
-  }
-
-  /**
-   * Merges the members' reports of how many partitions each topic had when the group began to consume it.
-   *
-   * A reported count can be too high, so a member normally checks it against the committed offsets before it joins.
-   * Members that run an earlier release of this library skip that check on their first join. So this method makes the
-   * check for each topic that no member is known to have checked.
-   */
-  async #merge(reports: readonly PartitionReport[]): Promise<PartitionReport> {
-    const merged = mergeReports(reports);
-    const isChecked = (topic: string): boolean =>
-      (this.#old.isNeeded && this.#topics.has(topic)) ||
-      reports.some(({ known, hasJoinedBefore }) => hasJoinedBefore && known.has(topic));
-    const unchecked = new Map([...merged.known].filter(([topic]) => !isChecked(topic)));
-    const checked = await this.#old.beforeCommits(unchecked, this.#store, this.#context.signal);
-    return { ...merged, known: new Map([...merged.known, ...checked]) };
   }
 
   /** Returns the partitions that have no committed offset, or all partitions if the offsets cannot be read. */

@@ -69,8 +69,8 @@ export interface JoinedGeneration {
   readonly mayBePartial: boolean;
   /**
    * True if the group leader may have ignored the partition counts that this member sent with its subscription (see
-   * `PartitionReports`). With the `sticky` assignor, a leader that runs an earlier release of this library overlooks
-   * them. So this is true whenever the group uses `sticky` and another member is the leader.
+   * `PartitionReports`). A leader of another client, such as Sarama, passes on none. True if the group uses `sticky`
+   * and another member is the leader.
    */
   readonly reportMayBeIgnored: boolean;
   /** True if the brokers computed the assignment, because the group has members with `group.protocol=consumer`. */

@@ -68,11 +68,6 @@ describe('the protocol metadata that a member sends in JoinGroup', () => {
 });
 
 describe('the group leader decodes the owned partitions of other clients', () => {
-  it('and the report that earlier releases append to the sticky user data', () => {
-    const offer = readOffer('sticky', bytes(`0000 ${TOPIC} 00000019 ${PARTITIONS} 00000007 7b7d`));
-    expect(offer).toEqual({ topics: ['t'], owned: OWNED, generation: 7, report: bytes('7b7d') });
-  });
-
   it.each([
     ["Java's first join", `0003 ${TOPIC} 00000004 ffffffff 00000000 ffffffff ffff`, [], -1],
     ['version 3', `0003 ${TOPIC} 00000004 00000002 ${PARTITIONS} 00000007 ffff`, OWNED, 7],
