@@ -5,7 +5,6 @@ import type { Context } from '../config/Context';
 import { BROKER_IDS_PATH, CLUSTER_ID_PATH, CONSUMERS_PATH } from '../zookeeper/paths';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
 import type { Cluster } from './Cluster';
-import { REPEAT_OR_SKIP } from './SetUpWarnings';
 import { clusterIdAt, nullIfDenied } from './ZookeeperRegistry';
 
 /** The maximum number of znodes on one level to search for a chroot. A shared ZooKeeper can have many. */
@@ -58,13 +57,12 @@ async function secondGroupText(
   // Only the user knows which path has the right offsets, because one mistaken start leaves offsets at both.
   const advice =
     config['offsets.storage'] === 'zookeeper'
-      ? 'Add the chroot. But if the group normally reads these topics without it, ' +
-        `first stop the group and copy its offsets. Otherwise it may ${REPEAT_OR_SKIP}`
+      ? 'Add the chroot, after copying any offsets that the group needs from the path without it'
       : 'Add the chroot';
   return (
-    `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}. Members with ` +
-    'and without the chroot form separate groups, and receive the same messages. ' +
-    `${advice}. See "A forgotten chroot" in docs/reference/delivery.md`
+    `zookeeper.connect lacks the brokers' chroot ${excerpt(chroot)}, so members with ` +
+    'and without it form separate groups, and receive the same messages. ' +
+    `${advice} (see "A forgotten chroot" in docs/reference/delivery.md)`
   );
 }
 

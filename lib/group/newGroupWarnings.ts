@@ -6,8 +6,7 @@ import type { Claim } from '../consumption/Claim';
 import type { StoredPositions } from '../offsets/OffsetStore';
 
 export const COPY_TO_KAFKA =
-  'stop the group, and copy the offsets with "zkconsumer export-offsets --offsets-storage zookeeper" and "import-offsets ' +
-  '--offsets-storage kafka" (see "A stopped group" in docs/reference/migrating.md)';
+  'stop the group, and copy the offsets (see "A stopped group" in docs/reference/migrating.md)';
 
 /**
  * Warns if a member of a coordinator group still has `zookeeper.connect`, and finds no offsets for its topics. Call it
@@ -29,7 +28,7 @@ export async function warnOfChangedMembership(
     `group ${excerpt(config['group.id'])} has no offsets in Kafka for ` +
       `${shortList(topics.map((topic) => `"${topic}"`))}, and group.membership=coordinator ignores ` +
       'zookeeper.connect. If this was a ZooKeeper group whose offsets were never moved to Kafka, ' +
-      `it may ${REPEAT_OR_SKIP}: ${COPY_TO_KAFKA}. Otherwise, just remove zookeeper.connect`,
+      `it may ${REPEAT_OR_SKIP}: ${COPY_TO_KAFKA}`,
   );
 }
 

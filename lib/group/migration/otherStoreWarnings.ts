@@ -63,10 +63,8 @@ export function warnOfOffsetsInKafka(
   cluster.setUpWarnings.warn(
     'offsets.storage',
     `the group's highest offsets for ${namesOf(ahead)} are only in Kafka, and this member starts without them, ` +
-      `so it may ${REPEAT_OR_SKIP}. Ignore this warning if they are stale (after a rewind, or a run with ` +
-      'the wrong settings). If the group normally has offsets.storage=kafka, restart with ' +
-      'offsets.storage=kafka and dual.commit.enabled=false. If it is normally a coordinator group, set ' +
-      'group.membership=coordinator, or see "Going back after finish" in docs/reference/migrating.md',
+      `so it may ${REPEAT_OR_SKIP}. Unless they are stale, stop the group, and follow "Changed settings" ` +
+      'in docs/reference/delivery.md',
   );
 }
 

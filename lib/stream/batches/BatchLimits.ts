@@ -165,9 +165,8 @@ export class BatchLimits {
     this.#warnOnce(
       'block',
       `the event loop was blocked for ${Math.round(blockedMs)} ms during a batch of ${keyOf(at)} ` +
-        `(size ${size}), which delays heartbeats and can make the session expire. Batches of this topic ` +
-        `are limited to ${limit} or minMessages, whichever is more, as long as that shortens the ` +
-        'blocks. If it does, lower maxMessages. Or run the work in a thread with forEachInThread',
+        `(size ${size}), which can make the session expire. Batches of this topic are limited to ${limit} ` +
+        'while that helps. Run the work in a thread with forEachInThread',
     );
   }
 
@@ -204,8 +203,5 @@ function durationText({ at, size, tookMs }: MeasuredBatch): string {
 }
 
 function sizeAdvice(size: number): string {
-  return (
-    'The connector now makes batches smaller. ' +
-    `Set maxMessages to ${size}, and any minMessages no higher. If your work needs large batches, raise that timeout instead`
-  );
+  return `The connector now makes batches smaller. Set maxMessages to ${size}`;
 }

@@ -310,17 +310,14 @@ export class PartitionWork {
    */
   whyUnfinished(isStreamPaused: boolean, otherwise: string): string {
     if (this.#oldest?.state === 'waiting' && this.#oldest.needsMarks)
-      return 'the callback did not call markProcessed for it. Later batches that have already started are repeated too';
+      return 'the callback did not call markProcessed for it; later batches that have already started are repeated too';
     if (this.hasOvertaken && (isStreamPaused || this.#partition.isPaused))
-      return 'the partition was released while paused. Later messages that have already started are repeated too';
+      return 'the partition was released while paused; later messages that have already started are repeated too';
     const hasThrown = this.#oldest?.state === 'unfinished';
     const cause = hasThrown ? 'the callback threw an error, and the partition is being released' : otherwise;
     const overtaken = this.#unfinished().filter((task) => this.#isOvertaken(task));
     if (this.#keys === null || overtaken.length === 0) return cause;
-    return (
-      `${cause}. ${overtaken.length} of these messages had not started yet. Later messages with other keys have ` +
-      'overtaken them, and are repeated too. To repeat fewer messages, lower maxAhead'
-    );
+    return `${cause}; later messages with other keys have overtaken ${overtaken.length} of these, and are repeated too`;
   }
 
   /**

@@ -72,11 +72,12 @@ export class SlowTasks {
     if (seen.isLogged || seen.ms < Math.min(thresholdMs, MAX_THRESHOLD_MS)) return;
     seen.isLogged = true;
     const { offset, lastError: error } = seen.task;
-    const text =
-      `processing ${keyOf(work.partition)} at offset ${offset} has not finished after ${Math.round(seen.ms / 1000)} s. ` +
-      consequenceOf(seen.task, work);
-    if (error === undefined) this.#logger.warn(text);
-    else this.#logger.warn(`${text}. Its last attempt failed`, { error });
+    const failed = error === undefined ? '' : ', and its last attempt failed';
+    this.#logger.warn(
+      `processing ${keyOf(work.partition)} at offset ${offset} has not finished after ${Math.round(seen.ms / 1000)} s${failed}. ` +
+        consequenceOf(seen.task, work),
+      error === undefined ? undefined : { error },
+    );
   }
 }
 
