@@ -17,8 +17,8 @@ export function unbundledRequire(): NodeJS.Require {
 }
 
 /**
- * Loads a library on first use. The library is optional in the sense that the connector has a slower way to do the same
- * job. Loading can fail, because a library needs a native module, a WebAssembly file or internals of node:zlib.
+ * Loads a library on first use. The connector has a slower way to do the same job, except for zstd before Node 22.15.
+ * Loading can fail, because a library needs a native module, a WebAssembly file or internals of node:zlib.
  */
 export class Library<Api> {
   readonly #name: string;

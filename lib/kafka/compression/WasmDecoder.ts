@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 import { bufferOver } from './bufferOver';
-import { Library, unbundledRequire } from './Library';
+import { Library } from './Library';
 
 /** The global `WebAssembly` is declared here because the type definitions of Node 20 lack it. */
 declare const WebAssembly: {
@@ -23,12 +23,10 @@ export function wasmIn(file: string): Buffer {
  * Returns a function that instantiates a WebAssembly module with the given imports. The module is read and compiled
  * only once.
  */
-export function wasmStarter(
-  read: (require: NodeJS.Require) => Uint8Array,
-): (require: NodeJS.Require, imports: object) => { readonly exports: object } {
+export function wasmStarter(read: () => Uint8Array): (imports: object) => { readonly exports: object } {
   let compiled: object | undefined;
-  return (require, imports) => {
-    compiled ??= new WebAssembly.Module(read(require));
+  return (imports) => {
+    compiled ??= new WebAssembly.Module(read());
     return new WebAssembly.Instance(compiled, imports);
   };
 }
@@ -48,8 +46,8 @@ export interface WasmInstance {
 }
 
 /**
- * The maximum input and output size for decompressing in WebAssembly. Larger data is decompressed without WebAssembly,
- * to avoid copying so much data into and out of WebAssembly memory.
+ * The maximum input and output size for `decode`. Larger data is left to other decoders, to avoid copying so much data
+ * into and out of WebAssembly memory.
  */
 const MAX_SET_BYTES = 16 * 1024 * 1024;
 /**
@@ -67,8 +65,8 @@ export class WasmDecoder {
   /** Caches the instance's memory array and its ArrayBuffer, because the `buffer` getter is slow. */
   #memory: { readonly bytes: Uint8Array; readonly buffer: ArrayBufferLike } | null = null;
 
-  constructor(name: string, codec: string, start: (require: NodeJS.Require) => WasmInstance) {
-    this.#library = new Library(name, codec, () => start(unbundledRequire()));
+  constructor(name: string, codec: string, start: () => WasmInstance) {
+    this.#library = new Library(name, codec, start);
   }
 
   /**
@@ -76,12 +74,22 @@ export class WasmDecoder {
    * null if the library is unavailable or rejects the input, or if the data is too large for `maxBytes` or the library.
    */
   decode(compressed: Buffer, maxBytes: number, from = 0): Buffer | null {
-    const instance = compressed.length > MAX_SET_BYTES ? null : this.#library.get();
+    if (compressed.length > MAX_SET_BYTES) return null;
+    const output = this.decodeAnySize(compressed, Math.min(maxBytes, MAX_SET_BYTES), from);
+    return typeof output === 'number' ? null : output;
+  }
+
+  /**
+   * Like `decode`, for a caller that has no other decoder. If the library rejects the input or exceeds `maxBytes`, the
+   * library's result is returned: its negative error code, or the size. Null means that the library could not run.
+   */
+  decodeAnySize(compressed: Buffer, maxBytes: number, from: number): Buffer | number | null {
+    const instance = this.#library.get();
     if (instance === null) return null;
-    const boundBytes = Math.min(maxBytes, MAX_SET_BYTES);
     try {
-      const output = this.#run(instance, compressed, from, boundBytes);
-      if (compressed.length + (output?.length ?? boundBytes) > MAX_KEPT_BYTES) this.#dropInstance();
+      const output = this.#run(instance, compressed, from, maxBytes);
+      const outputBytes = output === null || typeof output === 'number' ? maxBytes : output.length;
+      if (compressed.length + outputBytes > MAX_KEPT_BYTES) this.#dropInstance();
       return output;
     } catch {
       this.#dropInstance();
@@ -95,7 +103,7 @@ export class WasmDecoder {
     this.#memory = null;
   }
 
-  #run(instance: WasmInstance, compressed: Buffer, from: number, maxBytes: number): Buffer | null {
+  #run(instance: WasmInstance, compressed: Buffer, from: number, maxBytes: number): Buffer | number | null {
     // Make the output buffer one byte larger than the limit, so that output above the limit can be detected. The lz4
     // decoder stops without an error when its buffer is full.
     const roomBytes = maxBytes + 1;
@@ -104,7 +112,7 @@ export class WasmDecoder {
     const outputAt = inputAt + compressed.length;
     instance.memory().set(compressed, inputAt);
     const sizeBytes = instance.decode(outputAt, roomBytes, inputAt + from, compressed.length - from);
-    if (sizeBytes < 0 || sizeBytes > maxBytes) return null;
+    if (sizeBytes < 0 || sizeBytes > maxBytes) return sizeBytes;
     const bytes = instance.memory();
     if (this.#memory?.bytes !== bytes) this.#memory = { bytes, buffer: bytes.buffer };
     return bufferOver(this.#memory.buffer, outputAt, sizeBytes);

@@ -25,6 +25,11 @@ export class DamagedError extends Error {
   }
 }
 
+/** Thrown if this process cannot decompress a codec. The data may be valid. */
+export class NoDecoderError extends Error {
+  override readonly name = 'NoDecoderError';
+}
+
 /** Returns true if decompression failed because the output was too large, rather than because the data was corrupt. */
 export function isTooLarge(error: unknown): boolean {
   return errorCode(error) === TOO_LARGE;

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+import { unbundledRequire } from './Library';
 import { WasmDecoder, wasmStarter } from './WasmDecoder';
 
 const NAME = '@foxglove/wasm-lz4';
@@ -24,14 +25,14 @@ interface Lz4Module {
   ): number;
 }
 
-const start = wasmStarter((require) => readFileSync(require.resolve(`${NAME}/dist/wasm-lz4.wasm`)));
+const start = wasmStarter(() => readFileSync(unbundledRequire().resolve(`${NAME}/dist/wasm-lz4.wasm`)));
 
 /**
  * The lz4 frame decoder of liblz4, in WebAssembly. The package's entry point is bypassed, because it creates only one
  * instance and does so asynchronously.
  */
-export const lz4Library = new WasmDecoder(NAME, 'lz4', (require) => {
-  const module = startModule(require);
+export const lz4Library = new WasmDecoder(NAME, 'lz4', () => {
+  const module = startModule(unbundledRequire());
   const context = module._createDecompressionContext();
   return {
     memory: () => module.HEAPU8,
@@ -56,7 +57,7 @@ function startModule(require: NodeJS.Require): Lz4Module {
   const module: Hook = {
     instantiateWasm(imports, receive) {
       try {
-        receive(start(require, imports));
+        receive(start(imports));
       } catch (error) {
         // Save the error, and throw it after the Emscripten loader has returned. If the loader saw the error, it would
         // print it and reject a promise.

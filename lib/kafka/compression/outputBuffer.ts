@@ -16,16 +16,10 @@ export function resultOf(bytes: Buffer, allocate?: Allocate): Buffer {
   return result;
 }
 
-/**
- * The size of the shared scratch buffer, which is enough for most batches. Kafka's lz4 blocks have 64 KiB, and zstd
- * blocks have 128 KiB.
- */
+/** The size of the shared scratch buffer, which is enough for most batches. Kafka's lz4 blocks have 64 KiB. */
 const SCRATCH_BYTES = 256 * 1024;
 
-/**
- * The output buffer that the JavaScript decoders for lz4 and zstd reuse for small outputs. Results are always copied
- * out of it.
- */
+/** The output buffer that the JavaScript lz4 decoder reuses for small outputs. Results are always copied out of it. */
 let scratch: Buffer | null = null;
 
 /** Returns a temporary output buffer with room for `maxBytes` bytes. It is valid only until the next call. */

@@ -1,5 +1,6 @@
 import path from 'node:path';
 
+import { unbundledRequire } from './Library';
 import { snappyBlockSize } from './snappyBlock';
 import { wasmIn, WasmDecoder, wasmStarter } from './WasmDecoder';
 
@@ -17,16 +18,16 @@ interface SnappyExports {
   readonly uncompress: (inputAt: number, inputBytes: number, outputAt: number) => number;
 }
 
-const start = wasmStarter((require) =>
-  wasmIn(path.join(path.dirname(require.resolve(NAME)), 'uncompress.js')),
+const start = wasmStarter(() =>
+  wasmIn(path.join(path.dirname(unbundledRequire().resolve(NAME)), 'uncompress.js')),
 );
 
 /**
  * The WebAssembly decoder for raw snappy blocks. Only the WebAssembly code is taken from the package, because the
  * package is an ES module, which `require` cannot load in some versions of Node 20.
  */
-export const snappyLibrary = new WasmDecoder(NAME, 'snappy', (require) => {
-  const { memory, __heap_base: heap, uncompress } = start(require, {}).exports as SnappyExports;
+export const snappyLibrary = new WasmDecoder(NAME, 'snappy', () => {
+  const { memory, __heap_base: heap, uncompress } = start({}).exports as SnappyExports;
   const heapAt = heap.value;
   let bytes = Buffer.from(memory.buffer);
   return {

@@ -1,12 +1,10 @@
 import * as zlib from 'node:zlib';
 
-import { DamagedError, TooLargeError } from './damage';
-import { type Allocate, finishedOutput, outputFor, resultOf } from './outputBuffer';
+import { DamagedError, NoDecoderError, TooLargeError } from './damage';
+import { type Allocate, resultOf } from './outputBuffer';
 import { zstdStream } from './zlibStreams';
-import { type ZstdFrame, zstdFramesOf, BLOCK_HEADER_BYTES, RLE_BLOCK, RAW_BLOCK } from './zstdFrames';
+import { type ZstdFrame, zstdFramesOf } from './zstdFrames';
 import { zstdLibrary } from './zstdLibrary';
-import { ZstdLiterals } from './zstdLiterals';
-import { ZstdSequences } from './zstdSequences';
 
 type NativeZstd = (bytes: Buffer, options: { maxOutputLength: number; chunkSize: number }) => Buffer;
 
@@ -26,21 +24,46 @@ const STREAM_FROM_BYTES = 1024;
  * For compressed data below this size, the WebAssembly library is faster than `zstdDecompressSync`, which sets up a new
  * stream and window for each call.
  */
-const LIBRARY_BELOW_BYTES = native === undefined ? Infinity : 32 * 1024;
+const LIBRARY_BELOW_BYTES = 32 * 1024;
 
-const withoutLibrary: typeof zstdInJs = native === undefined ? zstdInJs : zstdNative(native);
+/** libzstd's result if the output does not fit (ZSTD_error_dstSize_tooSmall). */
+const OUTPUT_TOO_SMALL = -70;
+
+const inNode = native === undefined ? null : zstdNative(native);
 
 /**
- * Decompresses all zstd frames in `compressed`. It tries Node's reused stream and then the WebAssembly decoder, each for
- * the sizes that suit it. The rest goes to `zstdDecompressSync`, or to the JavaScript decoder if Node has no zstd. Only
- * these two report what is wrong with the data.
+ * Decompresses all zstd frames in `compressed`. If Node has zstd, this tries Node's reused stream and then the
+ * WebAssembly decoder, each for the sizes that suit it. The rest goes to `zstdDecompressSync`, which also reports what is
+ * wrong with the data. If Node has no zstd, the WebAssembly decoder does everything.
  */
 export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const frames = zstdFramesOf(compressed);
+  if (inNode === null) return resultOf(decodeInLibrary(compressed, frames, maxBytes), allocate);
   let decoded = decodeInStream(compressed, frames, maxBytes);
   if (compressed.length < LIBRARY_BELOW_BYTES)
     decoded ??= zstdLibrary.decode(compressed, boundOf(frames, maxBytes));
-  return decoded === null ? withoutLibrary(compressed, maxBytes, allocate) : resultOf(decoded, allocate);
+  return decoded === null ? inNode(compressed, maxBytes) : resultOf(decoded, allocate);
+}
+
+/** Returns a view that is valid until the next call. Throws on any failure, because no other decoder is left to try. */
+function decodeInLibrary(compressed: Buffer, frames: readonly ZstdFrame[], maxBytes: number): Buffer {
+  const boundBytes = boundOf(frames, maxBytes);
+  const output = zstdLibrary.decodeAnySize(compressed, boundBytes, 0);
+  if (output === null) {
+    throw new NoDecoderError(
+      'zstd needs WebAssembly in this version of Node, and WebAssembly is turned off (as by --jitless) or cannot get ' +
+        'memory (as under ulimit -v); use Node 22.15 or later',
+    );
+  }
+  if (typeof output !== 'number') return output;
+  if (output < 0 && output !== OUTPUT_TOO_SMALL)
+    throw new DamagedError(`libzstd reports error ${-output} for the frames that start`, 0);
+  const sizesAreStated = frames.every(({ contentBytes }) => contentBytes !== null);
+  if (boundBytes === maxBytes && !sizesAreStated) throw new TooLargeError(maxBytes);
+  throw new DamagedError(
+    `more than the ${boundBytes} bytes that their headers allow are in the frames that start`,
+    0,
+  );
 }
 
 /**
@@ -55,24 +78,6 @@ function decodeInStream(compressed: Buffer, frames: readonly ZstdFrame[], maxByt
   const output = zstdStream.decode(compressed);
   if (output === null || output.length > maxBytes) return null;
   return frame.contentBytes === null || frame.contentBytes === output.length ? output : null;
-}
-
-/**
- * Decompresses zstd data in JavaScript. This is the fallback for Node versions before 22.15, which have no built-in
- * zstd. The function is exported only for tests.
- */
-export function zstdInJs(compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
-  const frames = zstdFramesOf(compressed);
-  const output = outputFor(boundOf(frames, maxBytes));
-  const to = Math.min(output.length, maxBytes);
-  let out = 0;
-  for (const frame of frames) {
-    const outEnd = decodeZstdFrame(compressed, frame, output, out, to);
-    if (outEnd < 0) throw overflowError(frame, maxBytes);
-    assertContentSize(frame, outEnd - out);
-    out = outEnd;
-  }
-  return finishedOutput(output, out, allocate);
 }
 
 /**
@@ -122,56 +127,9 @@ function assertContentSize({ contentBytes, start }: ZstdFrame, sizeBytes: number
 }
 
 /**
- * Creates the error for output that does not fit into the output buffer. If the frame header states a size, the frame
- * is reported as corrupt. Otherwise the output has exceeded `maxBytes`.
- */
-function overflowError({ contentBytes, start }: ZstdFrame, maxBytes: number): Error {
-  return contentBytes === null
-    ? new TooLargeError(maxBytes)
-    : new DamagedError(`a zstd frame contains more than its ${contentBytes} bytes`, start);
-}
-
-/**
  * Returns a copy of `bytes` if it is a view that would keep a much larger buffer in memory, and `bytes` itself
  * otherwise.
  */
 function slim(bytes: Buffer): Buffer {
   return bytes.buffer.byteLength > 2 * bytes.length ? Buffer.from(bytes) : bytes;
-}
-
-/**
- * Decompresses a frame to `output[from..to)`. Returns the position after the last byte written, or -1 if the output
- * does not fit. The frame's content checksum is not verified, because Kafka's own checksum covers the data.
- */
-function decodeZstdFrame(input: Buffer, frame: ZstdFrame, output: Buffer, from: number, to: number): number {
-  const view = new DataView(input.buffer, input.byteOffset, input.length);
-  const literals = new ZstdLiterals(input, view);
-  const sequences = new ZstdSequences(input, view, output, from);
-  let at = frame.blocksAt;
-  let out = from;
-  for (let last = false; !last;) {
-    const header = input.readUIntLE(at, BLOCK_HEADER_BYTES);
-    const kind = (header >>> 1) & 3;
-    const size = header >>> 3;
-    const start = at + BLOCK_HEADER_BYTES;
-    const end = start + (kind === RLE_BLOCK ? 1 : size);
-    if (kind === RAW_BLOCK || kind === RLE_BLOCK) {
-      if (size > to - out) return -1;
-      if (kind === RAW_BLOCK) input.copy(output, out, start, end);
-      else output.fill(input.readUInt8(start), out, out + size);
-      out += size;
-    } else {
-      const blockEnd = Math.min(out + frame.maxBlockBytes, to);
-      const sequencesAt = literals.read(start, end, frame.maxBlockBytes);
-      const outEnd = sequences.execute(sequencesAt, end, literals, out, blockEnd);
-      if (outEnd < 0) {
-        if (blockEnd < out + frame.maxBlockBytes) return -1;
-        throw new DamagedError(`a zstd block decompresses to more than ${frame.maxBlockBytes} bytes`, at);
-      }
-      out = outEnd;
-    }
-    at = end;
-    last = (header & 1) === 1;
-  }
-  return out;
 }

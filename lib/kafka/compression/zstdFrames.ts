@@ -4,19 +4,15 @@ import { DamagedError } from './damage';
 export interface ZstdFrame {
   readonly start: number;
   readonly end: number;
-  /** Position of the first block. */
-  readonly blocksAt: number;
   /** Decompressed size; null if the header does not contain it. */
   readonly contentBytes: number | null;
-  /** Maximum decompressed size of a block. */
-  readonly maxBlockBytes: number;
   /** Maximum decompressed size of the frame. */
   readonly boundBytes: number;
 }
 
-export const BLOCK_HEADER_BYTES = 3;
-export const RAW_BLOCK = 0;
-export const RLE_BLOCK = 1;
+const BLOCK_HEADER_BYTES = 3;
+const RAW_BLOCK = 0;
+const RLE_BLOCK = 1;
 const UNKNOWN_BLOCK = 3;
 
 const MAGIC = 0xfd2fb528;
@@ -90,7 +86,7 @@ function frameAt(bytes: Buffer, start: number): ZstdFrame {
   if (contentBytes !== null && contentBytes > walked.boundBytes) {
     throw new DamagedError(`a zstd frame of ${end - start} bytes claims to hold ${contentBytes}`, sizeAt);
   }
-  return { start, end, blocksAt, contentBytes, maxBlockBytes, boundBytes: contentBytes ?? walked.boundBytes };
+  return { start, end, contentBytes, boundBytes: contentBytes ?? walked.boundBytes };
 }
 
 function walkBlocks(

@@ -1,6 +1,7 @@
 import { errorText } from '../../common/errorText';
 import { codecName, inflaterOf, isTooLarge, type Codecs } from '../compression/codecs';
 import { CodecResultError, CustomCodecError } from '../compression/customCodec';
+import { NoDecoderError } from '../compression/damage';
 import type { Allocate } from '../compression/outputBuffer';
 import { DecompressorError, MessageReadError } from './MessageReadError';
 
@@ -56,14 +57,8 @@ export function inflateSet(
       const why = `the decompressed set exceeds the limit of ${maxBytes} bytes`;
       throw readError(header, 'MESSAGE_TOO_LARGE', why, error);
     }
-    if (error instanceof CodecResultError)
-      throw new DecompressorError(
-        'DECODE_FAILED',
-        error.message,
-        header.firstOffset,
-        header.lastOffset,
-        error,
-      );
+    if (error instanceof NoDecoderError) throw decompressorError(header, 'CODEC_UNSUPPORTED', error);
+    if (error instanceof CodecResultError) throw decompressorError(header, 'DECODE_FAILED', error);
     if (error instanceof CustomCodecError)
       throw readError(header, 'DECODE_FAILED', error.message, error.cause ?? error);
     throw readError(
@@ -73,6 +68,14 @@ export function inflateSet(
       error,
     );
   }
+}
+
+function decompressorError(
+  { firstOffset, lastOffset }: SetHeader,
+  code: MessageReadError['code'],
+  cause: Error,
+): DecompressorError {
+  return new DecompressorError(code, cause.message, firstOffset, lastOffset, cause);
 }
 
 function readError(

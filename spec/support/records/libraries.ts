@@ -1,17 +1,33 @@
+import * as zlib from 'node:zlib';
+
 import { builtInCodecs } from '../../../lib/kafka/compression/codecs';
 import { Library, libraryFailures } from '../../../lib/kafka/compression/Library';
+import { zstdLibrary } from '../../../lib/kafka/compression/zstdLibrary';
 import { crcLibrary } from '../../../lib/kafka/records/crcLibrary';
 
 /**
- * Makes all compression and checksum libraries appear to be missing, as in a bundled application. Returns a function
- * that undoes this.
+ * Makes the compression and checksum libraries appear to be missing, so that their fallbacks run. The zstd library stays
+ * if Node has no zstd, because it has no fallback then. Returns a function that undoes this.
  */
 export function hideLibraries(): () => void {
   // eslint-disable-next-line @typescript-eslint/unbound-method
   const { get } = Library.prototype;
-  Library.prototype.get = () => null;
+  const getNothing = (): null => null;
+  Library.prototype.get = getNothing;
+  const decodeAnySize = zstdLibrary.decodeAnySize.bind(zstdLibrary);
+  if (!('zstdDecompressSync' in zlib)) {
+    zstdLibrary.decodeAnySize = (...args) => {
+      Library.prototype.get = get;
+      try {
+        return decodeAnySize(...args);
+      } finally {
+        Library.prototype.get = getNothing;
+      }
+    };
+  }
   return () => {
     Library.prototype.get = get;
+    zstdLibrary.decodeAnySize = decodeAnySize;
   };
 }
 

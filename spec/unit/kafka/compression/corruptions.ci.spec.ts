@@ -3,8 +3,6 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 
 import { type CodecName, isTooLarge } from '../../../../lib/kafka/compression/codecs';
-import { zstd, zstdInJs } from '../../../../lib/kafka/compression/zstd';
-import { zstdLibrary } from '../../../../lib/kafka/compression/zstdLibrary';
 import { loadLibraries, withoutLibraries } from '../../../support/records/libraries';
 import { inflate } from './support/inflate';
 import { vectorsOf } from './support/vectors';
@@ -49,9 +47,6 @@ const SCRATCH_BYTES = 256 * 1024;
 const MAX_MS = 20_000;
 /** For more runs: `CORRUPTIONS=100000`. */
 const RUNS = Number(process.env['CORRUPTIONS'] ?? 1_000);
-
-/** docs/internals/dependencies.md describes them. */
-const NOT_CHECKED_BY_LIBZSTD = /literal stream has a wrong length|block decompresses to more than/;
 
 function damagedSets(
   codec: CodecName,
@@ -122,16 +117,13 @@ describe('damaged sets', () => {
     return problems;
   };
 
-  it.each(['gzip', 'snappy', 'lz4', 'zstd', 'zstd in JavaScript'] as const)(
+  it.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)(
     'of %s decompress within the limit or throw an error, whatever the damage',
-    (name) => {
-      const codec = name === 'zstd in JavaScript' ? 'zstd' : name;
+    (codec) => {
       fc.assert(
         fc.property(damagedSets(codec), ({ damaged, magic, maxBytes }) => {
-          const inflateOne =
-            name === 'zstd in JavaScript'
-              ? zstdInJs
-              : (bytes: Buffer, limit: number) => inflate(codec, bytes, { magic, maxBytes: limit });
+          const inflateOne = (bytes: Buffer, limit: number) =>
+            inflate(codec, bytes, { magic, maxBytes: limit });
 
           expect(problemsOf(inflateOne, damaged, maxBytes)).toEqual([]);
         }),
@@ -153,19 +145,6 @@ describe('damaged sets', () => {
       );
     },
   );
-
-  it('of zstd that its library reads give the same bytes in JavaScript, or fail one of two checks that libzstd lacks', () => {
-    fc.assert(
-      fc.property(damagedSets('zstd'), ({ damaged, maxBytes }) => {
-        if (zstdLibrary.decode(damaged, maxBytes) === null) return;
-        const inJs = outcomeOf(() => zstdInJs(damaged, maxBytes));
-        if (NOT_CHECKED_BY_LIBZSTD.test(inJs)) return;
-
-        expect(outcomeOf(() => zstd(damaged, maxBytes))).toBe(inJs);
-      }),
-      { numRuns: RUNS },
-    );
-  });
 });
 
 /**

@@ -1,5 +1,4 @@
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
-import { zstdInJs } from '../../../../lib/kafka/compression/zstd';
 import { PATHS, takePath } from '../support/bothPaths';
 import { errorOf, inflate } from './support/inflate';
 import { vectors, vectorsOf } from './support/vectors';
@@ -77,12 +76,6 @@ describe.each(CASES)('$codec $path: $name', ({ codec, magic, compressed, plain, 
     for (const other of vectorsOf(codec)) inflate(codec, other.compressed, { magic: other.magic });
 
     expect(first.equals(plain)).toBe(true);
-  });
-});
-
-describe('zstd in JavaScript', () => {
-  it.each(vectorsOf('zstd'))('decompresses $name', ({ compressed, plain }) => {
-    expect(zstdInJs(compressed, plain.length).equals(plain)).toBe(true);
   });
 });
 

@@ -3,7 +3,7 @@ import * as zlib from 'node:zlib';
 import fc from 'fast-check';
 
 import { isTooLarge } from '../../../../lib/kafka/compression/codecs';
-import { zstd, zstdNative, zstdInJs } from '../../../../lib/kafka/compression/zstd';
+import { zstd, zstdNative } from '../../../../lib/kafka/compression/zstd';
 import { keywords } from '../../../support/keywords';
 import { POOL_BYTES } from '../../../support/poolBytes';
 import { errorOf } from './support/inflate';
@@ -14,10 +14,9 @@ import { zstdFrameOf, zstdFrames, zstdFramesOfFarMatches } from './support/zstdW
 type NativeZstd = Parameters<typeof zstdNative>[0];
 
 const native = (zlib as { readonly zstdDecompressSync?: NativeZstd }).zstdDecompressSync;
-const implementations: [string, typeof zstdInJs][] = [
+const implementations: [string, typeof zstd][] = [
   ['with the library', zstd],
-  ['in JavaScript', zstdInJs],
-  ...(native === undefined ? [] : [['in Node', zstdNative(native)] as [string, typeof zstdInJs]]),
+  ...(native === undefined ? [] : [['in Node', zstdNative(native)] as [string, typeof zstd]]),
 ];
 const STORED_ABC = { kind: 0, size: 3, body: [...Buffer.from('abc')] };
 const ABC = zstdFrameOf([STORED_ABC]);
