@@ -39,6 +39,8 @@ export interface Fault {
 }
 
 const POLLING = { timeoutMs: 90_000, intervalMs: 250 };
+/** The default `session.timeout.ms` of a coordinator group. */
+const DEFAULT_SESSION_MS = 45_000;
 const IN_ZOOKEEPER: readonly Kind[] = ['zookeeper', 'cooperative-zookeeper'];
 const OF_BOTH: readonly Kind[] = ['zookeeper', 'coordinator'];
 
@@ -115,7 +117,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     limits: () => ({ repeated: 199, unexplained: 199, twoReaders: 199 }),
     async play(scene) {
       scene.network.separate('broker3', ZOOKEEPERS);
-      await Promise.all([untilNewCoordinator(scene), delay(30_000)]);
+      await untilNewCoordinator(scene);
+      // Members that have stayed with the old coordinator expire at the new one, and the third gets their partitions.
+      await delay(DEFAULT_SESSION_MS);
       for (const group of scene.groups) await group.joinOn('member3');
       scene.note('a third member has joined');
       await delay(60_000);
