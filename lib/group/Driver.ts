@@ -2,6 +2,7 @@ import type { RebalanceTrigger } from '../common/events';
 import type { TopicPartition } from '../common/types';
 import type { Streams } from '../consumption/Streams';
 import type { GenerationIdentity } from '../kafka/protocol/groupRequests';
+import type { BlockingOwner } from './attemptFailures';
 import type { GroupMembership, GroupMembershipOptions } from './GroupMembership';
 import type { Handover } from './Handover';
 import type { RebalanceRuns } from './RebalanceRuns';
@@ -64,10 +65,10 @@ export interface Driver extends Pick<
    */
   findUnowned?(): Promise<TopicPartition[]>;
   /**
-   * Called after a failed attempt, before `pauseFor`. Returns true if a partition's owner may still be finishing its
-   * messages. Never rejects. Only ZooKeeper groups need this, because a coordinator makes the attempt itself wait.
+   * Called after a failed attempt, before `pauseFor`. Returns the kind of owner that has blocked it, or null if
+   * none is known. Never rejects. Only ZooKeeper groups need this, because a coordinator makes the attempt itself wait.
    */
-  isBehindDrain?(): Promise<boolean>;
+  blockingOwner?(): Promise<BlockingOwner | null>;
   /** See `GroupMembership.hasForeignMembers`. Only ZooKeeper groups can have such members. */
   hasForeignMembers?(): Promise<boolean>;
   topicRecreated(topic: string): void;

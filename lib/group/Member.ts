@@ -43,9 +43,8 @@ export class Member implements GroupMembership {
     this.#callbacks = options.callbacks;
     this.runs = new RebalanceRuns(context, {
       rebalance: (trigger) => this.rebalance(trigger),
-      // A cooperative member can get some of its partitions in an attempt that fails, and must be able to read them.
-      awaitsFirstPartitions: async () =>
-        this.handover.owned.length === 0 && (await this.driver.isBehindDrain?.()) === true,
+      blockingOwner: async () => (await this.driver.blockingOwner?.()) ?? null,
+      hasPartitions: () => this.handover.owned.length > 0,
       pauseFor: (ms) => this.driver.pauseFor?.(ms) ?? Promise.resolve(ms),
     });
     this.handover = createHandover(this.runs);

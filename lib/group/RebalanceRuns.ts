@@ -8,17 +8,22 @@ import { LogDeduplicator } from '../common/LogDeduplicator';
 import { tracers } from '../common/tracing';
 import { Wakeup } from '../common/Wakeup';
 import type { Context } from '../config/Context';
-import { asRebalanceError, growingPauses, isOrderly, kindOfFailure, logFailure } from './attemptFailures';
+import {
+  asRebalanceError,
+  growingPauses,
+  isOrderly,
+  kindOfFailure,
+  type BlockingOwner,
+} from './attemptFailures';
 import { CallWait } from './CallWait';
 
 export interface RebalanceRunsOptions {
   /** Makes one rebalance attempt, and rejects if the attempt fails. */
   readonly rebalance: (trigger: RebalanceTrigger) => Promise<void>;
-  /**
-   * Called after a failed attempt. Returns true if the member has no partitions, because their owner may still be
-   * finishing its messages. Never rejects.
-   */
-  readonly awaitsFirstPartitions: () => Promise<boolean>;
+  /** See `Driver.blockingOwner`. */
+  readonly blockingOwner: () => Promise<BlockingOwner | null>;
+  /** Returns true if the member has partitions. A cooperative one can get some in an attempt that fails. */
+  readonly hasPartitions: () => boolean;
   /** Called with the planned backoff after a failed attempt. Returns the backoff to use, which may be shorter. */
   readonly pauseFor: (ms: number) => Promise<number>;
 }
@@ -89,7 +94,7 @@ export class RebalanceRuns {
    * promise rejects after that time, or if the servers refuse this member permanently.
    *
    * Then it runs the first rebalance. The promise resolves when an attempt succeeds, or when `rebalance.max.retries`
-   * attempts have failed (see `#endsJoin` for the exception). In the second case, the attempts continue in the
+   * attempts have failed (see `#afterFailure` for the exception). In the second case, the attempts continue in the
    * background. The promise rejects if an attempt fails with a permanent error before then.
    */
   async join(register: () => Promise<void>, limitMs: number): Promise<void> {
@@ -257,9 +262,7 @@ export class RebalanceRuns {
         events.emit('rebalance:failed', { attempt, error, retryInMs });
         this.#callWait?.attemptFailed(error);
         failingSinceMs ??= performance.now();
-        const failingMs = performance.now() - failingSinceMs;
-        logFailure(this.context.logger, error, failingMs, config);
-        if (await this.#endsJoin(attempt, error, failingMs)) this.#joined();
+        await this.#afterFailure(attempt, error, performance.now() - failingSinceMs);
         for (const request of this.#served) {
           if (++request.failures >= config['rebalance.max.retries'] || request.isEnough())
             request.resolve(error);
@@ -269,13 +272,22 @@ export class RebalanceRuns {
     }
   }
 
-  /** Returns true if `join` should stop waiting for the first rebalance after this failed attempt. */
-  async #endsJoin(attempt: number, error: ConnectorError, failingMs: number): Promise<boolean> {
-    const { config } = this.context;
-    if (this.#joining === null || attempt < config['rebalance.max.retries']) return false;
-    if (config.given.has('rebalance.max.retries') || !isOrderly(error, failingMs, config)) return true;
+  /** Logs a failed attempt, and ends the wait of `join` if that has lasted long enough. */
+  async #afterFailure(attempt: number, error: ConnectorError, failingMs: number): Promise<void> {
+    const { config, logger } = this.context;
+    const hasRetried = attempt >= config['rebalance.max.retries'];
+    // The first attempts fail in every ordinary rebalance, so they cause no further requests.
+    const owner = hasRetried ? await this.#options.blockingOwner() : null;
+    const isExpected = isOrderly(error, failingMs, owner, config);
+    if (isExpected) logger.info('a rebalance attempt failed; trying again', { error });
+    else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });
     // A drain can outlast the default number of attempts. Streams without partitions would only look ready.
-    return !(await this.#options.awaitsFirstPartitions());
+    const awaitsDrain =
+      isExpected &&
+      owner === 'announced' &&
+      !config.given.has('rebalance.max.retries') &&
+      !this.#options.hasPartitions();
+    if (hasRetried && !awaitsDrain) this.#joined();
   }
 
   /**

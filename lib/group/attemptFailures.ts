@@ -1,7 +1,7 @@
 import { backoff } from '../common/backoff';
 import { ConnectorError, type ConnectorErrorCode } from '../common/errors';
-import type { Logger } from '../common/logger';
 import type { ResolvedConfig } from '../config/configTable';
+import { shortestDrain } from '../consumption/DrainTimeout';
 import {
   COORDINATOR_LOAD_IN_PROGRESS,
   COORDINATOR_NOT_AVAILABLE,
@@ -94,6 +94,12 @@ export function isRoutine(error: ConnectorError): boolean {
   return kindOfFailure(error) === 'contention' || error.code === 'SESSION_LOST' || isElection(error);
 }
 
+/**
+ * The kind of member whose owner node has blocked a claim in a ZooKeeper group. Only one that has announced itself may
+ * drain for long. A migration's lock counts as foreign.
+ */
+export type BlockingOwner = 'announced' | 'foreign';
+
 type DrainConfig = Pick<ResolvedConfig, 'rebalance.drain.timeout.ms'>;
 
 /**
@@ -110,20 +116,16 @@ export function orderlyWaitMs(error: ConnectorError | null, config: DrainConfig)
  * Returns true while a failure is routine, and recent enough for a healthy group.
  *
  * @param failingMs - how long the attempts have been failing
+ * @param owner - what has blocked the last attempt, if that is known
  */
-export function isOrderly(error: ConnectorError, failingMs: number, config: DrainConfig): boolean {
-  return isRoutine(error) && failingMs < orderlyWaitMs(error, config) + WARN_AFTER_MS;
-}
-
-/** Logs a failed attempt: at level info while `isOrderly` is true, and otherwise as a warning. */
-export function logFailure(
-  logger: Logger,
+export function isOrderly(
   error: ConnectorError,
   failingMs: number,
-  config: DrainConfig,
-): void {
-  if (isOrderly(error, failingMs, config)) logger.info('a rebalance attempt failed; trying again', { error });
-  else logger.warn('the rebalance keeps failing; trying again until it succeeds', { error });
+  owner: BlockingOwner | null,
+  config: ResolvedConfig,
+): boolean {
+  const waitMs = owner === 'foreign' ? shortestDrain(config).ms : orderlyWaitMs(error, config);
+  return isRoutine(error) && failingMs < waitMs + WARN_AFTER_MS;
 }
 
 export function asRebalanceError(cause: unknown): ConnectorError {

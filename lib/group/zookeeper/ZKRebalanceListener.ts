@@ -12,6 +12,7 @@ import type { SessionOffsets } from '../../offsets/sessionOffsets';
 import { writeAfterLoss } from '../../offsets/writeAfterLoss';
 import { isUnsupportedFilter } from '../../topicFilter/topicPattern';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
+import type { BlockingOwner } from '../attemptFailures';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
 import type { StoppedPartitions } from '../Handover';
 import { NodeAges } from './NodeAges';
@@ -121,12 +122,12 @@ export class ZKRebalanceListener implements Driver {
     return (await this.#sessions.current?.hasForeignMembers()) ?? false;
   }
 
-  async isBehindDrain(): Promise<boolean> {
+  async blockingOwner(): Promise<BlockingOwner | null> {
     try {
-      return (await this.#sessions.current?.isBehindDrain()) ?? false;
+      return (await this.#sessions.current?.blockingOwner()) ?? null;
     } catch (error) {
       this.#context.logger.debug('the announcements of the owners could not be read', { error });
-      return false;
+      return null;
     }
   }
 

@@ -12,6 +12,7 @@ import { parseConnectString } from '../../zookeeper/connectString';
 import { BROKER_TOPICS_PATH, GroupPaths, KRAFT_MOVE_PATH } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { byTopic, oncePerList, type Assignment, type TopicToAssign } from '../Assignor';
+import type { BlockingOwner } from '../attemptFailures';
 import { consumerOfThread } from '../consumerId';
 import { excludedTopics, GroupSubscriptions, isInternalTopic } from '../GroupSubscriptions';
 import type { OldPartitions } from '../OldPartitions';
@@ -216,15 +217,16 @@ export class ZookeeperMember {
     return this.#registry.announcements.hasForeignMembers();
   }
 
-  /** Returns true if the latest claim was blocked by an owner that has announced itself, and so may be draining. */
-  async isBehindDrain(): Promise<boolean> {
+  /** Returns the kind of owner that has blocked the latest claim. If both kinds have, the announced one counts. */
+  async blockingOwner(): Promise<BlockingOwner | null> {
     const { conflicts } = this.ownership;
-    if (conflicts.length === 0) return false;
+    if (conflicts.length === 0) return null;
     const announced = await this.#registry.announcements.ids();
-    if (conflicts.some(({ owner }) => owner !== null && announced.has(consumerOfThread(owner)))) return true;
+    if (conflicts.some(({ owner }) => owner !== null && announced.has(consumerOfThread(owner))))
+      return 'announced';
     // An owner that has finished its shutdown since the claim has taken its announcement with it.
     const nodes = await inParallel(conflicts, ({ path }) => this.session.exists(path));
-    return nodes.includes(null);
+    return nodes.includes(null) ? 'announced' : 'foreign';
   }
 
   /** Returns true if every partition of this member's topics has an owner znode, no matter whose. */

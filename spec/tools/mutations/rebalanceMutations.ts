@@ -186,8 +186,8 @@ export const REBALANCE_MUTATIONS: readonly Mutation[] = [
     fault: 'attempts end after rebalance.max.retries',
     edits: [
       inRuns(
-        'if (await this.#endsJoin(attempt, error, failingMs)) this.#joined();',
-        'if (await this.#endsJoin(attempt, error, failingMs)) return this.#joined();',
+        'await this.#retryNow.wait(this.context.signal, await pauseFor(retryInMs));',
+        "if (attempt >= config['rebalance.max.retries']) return; await this.#retryNow.wait(this.context.signal, await pauseFor(retryInMs));",
       ),
     ],
     spec: SPECS.conflictRetried,

@@ -20,7 +20,8 @@ it('rebalance attempts during an outage do not increase the backoff after later 
       const error = errors.shift();
       return error === undefined ? Promise.resolve() : Promise.reject(error);
     },
-    awaitsFirstPartitions: () => Promise.resolve(false),
+    blockingOwner: () => Promise.resolve(null),
+    hasPartitions: () => false,
     pauseFor: (ms) => {
       pauses.push(ms);
       return Promise.resolve(1);

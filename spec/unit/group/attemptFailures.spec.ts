@@ -1,6 +1,6 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { silentLogger } from '../../../lib/common/logger';
-import { kindOfFailure, logFailure, pauseAfter } from '../../../lib/group/attemptFailures';
+import { resolveConfig } from '../../../lib/config/resolveConfig';
+import { isOrderly, kindOfFailure, pauseAfter } from '../../../lib/group/attemptFailures';
 
 const CONFIG = { 'rebalance.backoff.ms': 2000, 'rebalance.max.retries': 4 };
 
@@ -40,15 +40,12 @@ it('only failures that a person must correct are permanent', () => {
 });
 
 it.each([
-  ['REBALANCE_FAILED', 30_000],
-  ['SESSION_LOST', 5_000],
-] as const)('with a drain timeout of 25 s, %s causes a warning after %i ms', (code, ms) => {
-  const warn = jest.fn();
-  const counts = [ms - 1, ms].map((failingMs) => {
-    logFailure({ ...silentLogger, warn }, new ConnectorError(code, ''), failingMs, {
-      'rebalance.drain.timeout.ms': 25_000,
-    });
-    return warn.mock.calls.length;
-  });
-  expect(counts).toEqual([0, 1]);
+  ['REBALANCE_FAILED', 'announced', 30_000],
+  ['REBALANCE_FAILED', null, 30_000],
+  ['REBALANCE_FAILED', 'foreign', 7_000],
+  ['SESSION_LOST', null, 5_000],
+] as const)('by default, %s behind the owner %j is orderly for %i ms', (code, owner, ms) => {
+  const { config } = resolveConfig({ 'group.id': 'g', 'zookeeper.connect': 'h1:2181' });
+  const error = new ConnectorError(code, '');
+  expect([ms - 1, ms].map((failingMs) => isOrderly(error, failingMs, owner, config))).toEqual([true, false]);
 });

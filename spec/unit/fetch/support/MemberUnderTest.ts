@@ -80,7 +80,8 @@ export class MemberUnderTest implements AsyncDisposable {
     });
     this.runs = new RebalanceRuns(context, {
       rebalance: () => Promise.resolve(),
-      awaitsFirstPartitions: () => Promise.resolve(false),
+      blockingOwner: () => Promise.resolve(null),
+      hasPartitions: () => false,
       pauseFor: (ms) => Promise.resolve(ms),
     });
     this.oldPartitions = new OldPartitions(config, cluster);
