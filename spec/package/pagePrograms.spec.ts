@@ -201,7 +201,7 @@ describe('the programs on the pages', () => {
     });
 
     it('exit with 1 if a setting of the production program is invalid', async () => {
-      await using node = await startProduction((code) => code.replace('25_000', "'soon'"));
+      await using node = await startProduction((code) => code.replace("ms': 5_000", "ms': 'soon'"));
       expect(await node.exitCode()).toBe(1);
       expect(node.output).toContain('CONFIG_INVALID');
     });
@@ -209,7 +209,7 @@ describe('the programs on the pages', () => {
     it('exit at SIGTERM if the work of the production program hangs', async () => {
       await using node = await startProduction((code) =>
         code
-          .replace('25_000', '100')
+          .replace("'group.id'", "'rebalance.drain.timeout.ms': 100, 'group.id'")
           .replace('await sleep(5_000)', "console.log('hanging'); await sleep(1e9)"),
       );
       await node.untilPrinted('hanging');

@@ -247,7 +247,7 @@ describe('the cache', () => {
 
   it('is not ready if the topic is missing', async () => {
     const onReady = jest.fn(() => void shutDown());
-    await expect(start(onReady)).rejects.toThrow('was not read');
+    await expect(start(onReady)).rejects.toThrow('does not exist');
     expect(onReady).not.toHaveBeenCalled();
   });
 

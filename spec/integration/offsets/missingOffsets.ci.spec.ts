@@ -196,7 +196,12 @@ it('a member without a group gets no history of an old partition that it selects
   write(cluster, 1, 'history');
   const positionIn = async (partition: number): Promise<number | undefined> => {
     await using connector = new ZookeeperConsumerConnector(
-      { ...SETTINGS.groupless, 'group.id': 'g', 'bootstrap.servers': group.bootstrapServers },
+      {
+        ...SETTINGS.groupless,
+        'group.id': 'g',
+        'bootstrap.servers': group.bootstrapServers,
+        'auto.offset.reset': 'latest',
+      },
       { logger: null },
     );
     await connector.createMessageStreams({ t: 1 }, { partitions: [{ topic: 't', partition }] });

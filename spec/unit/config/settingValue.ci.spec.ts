@@ -47,7 +47,7 @@ const ALWAYS_WRONG: [got: string, value: unknown][] = [
 ];
 
 const SECRETS = TABLE.filter(
-  ([name, setting]) => 'secret' in setting || /\b(security|ssl|sasl)\./.test(name),
+  ([name, setting]) => 'secret' in setting || /\b(security|ssl|sasl|https)\./.test(name),
 ).map(([name]) => name);
 
 const values = TABLE.filter(([name]) => !SECRETS.includes(name)).flatMap(([name]) =>
@@ -85,7 +85,7 @@ describe('A value of the wrong type', () => {
 describe('null', () => {
   const names = TABLE.map(([name]) => name);
   const optional = names.filter((name) =>
-    /^(zookeeper\.(ssl|sasl|client)|java\.|sasl\.(kerberos|oauth|username|password)|ssl\.(\w+\.type|enabled|cipher)|group\.(protocol|remote)|max\.poll\.records)/.test(
+    /^(zookeeper\.(ssl|sasl|client)|java\.|https\.|sasl\.(kerberos|oauth|username|password)|ssl\.(\w+\.type|enabled|cipher)|group\.(protocol|remote)|max\.poll\.records)/.test(
       name,
     ),
   );
