@@ -2,7 +2,7 @@ import { lostSessions } from '../../support/checker/excuses';
 import { useCluster } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { memberScriptOf } from '../../support/members/memberScriptOf';
-import { PREVIOUS_RELEASE } from '../../support/previousRelease';
+import { RELEASES } from '../../support/previousRelease';
 import {
   goalOf,
   newGroup,
@@ -42,7 +42,7 @@ describe.each(['goes on', 'goes back'])(`a group that ${EARLIER} has left %s`, (
   });
 });
 
-describe.each([PREVIOUS_RELEASE])('beside %s,', (commit) => {
+describe.each(RELEASES)('beside %s,', (commit) => {
   describe.each(['earlier', 'current'])('with the %s release as the steward', (steward) => {
     it.concurrent.each(['zookeeper', 'kafka'] as const)(
       'members of both migrate together (offsets in %s)',
