@@ -17,7 +17,7 @@ const SECRET_SYNTAX =
   /(password|passphrase|secret|token|passwd|pwd|signature|(access|account|api|secret)[_-]?key)\W{0,3}=|[?&;]\s?(sig|key|pass|auth)=|(password|passphrase|secret|token)":|LoginModule\s|digest:[^:,]*:|PRIVATE KEY|\beyJ[\w-]{10}/i;
 const SECRET_NAME =
   /passw|passphrase|pwd|secret|token|credential|jaas|(api|access)_?key|connection[._]?string|user\.info|\.auth$|\.key(\.pem)?$/i;
-const SECURITY_NAME = /(^|\.)(security|ssl|sasl)\./;
+const SECURITY_NAME = /(^|\.)(security|ssl|sasl|https)\./;
 
 /**
  * Matches words that users commonly write in security settings, such as "SASL" or "PKCS12". Not all of them are valid
