@@ -26,7 +26,7 @@ describe('a coordinator member with zookeeper.connect', () => {
     await using trial = await SettingsTrial.on(cluster);
     const sessions = cluster.sessions().length;
     const { log } = await trial.start(LEFTOVER);
-    expect(log).toEqual([expect.stringContaining('just remove zookeeper.connect')]);
+    expect(log).toEqual([expect.stringContaining('ignores zookeeper.connect')]);
     expect(cluster.sessions()).toHaveLength(sessions);
   });
 
@@ -37,7 +37,7 @@ describe('a coordinator member with zookeeper.connect', () => {
     await moved.leaveBacklog(COORDINATOR);
     const { log } = await added.start({ ...LEFTOVER, 'group.id': moved.name });
     expect(log).toEqual([expect.stringContaining(`no offsets in Kafka for "${added.name}"`)]);
-    expect(log[0]).toMatch(/never moved to Kafka.*export-offsets.*Otherwise, just remove/);
+    expect(log[0]).toMatch(/never moved to Kafka.*copy the offsets.*"A stopped group"/);
   });
 
   it('is silent if only its own partitions have no offsets', async () => {

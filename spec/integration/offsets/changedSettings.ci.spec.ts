@@ -21,10 +21,9 @@ const NO_CHROOT = {
   },
 };
 
-const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".*Add the chroot\. But if/;
+const ADD_CHROOT = /lacks the brokers' chroot "\/kafka".*Add the chroot, after copying/;
 const COPY_TO_KAFKA = /If this was a ZooKeeper group/;
-const SET_STORAGE = /restart with offsets\.storage=kafka and dual\.commit\.enabled=false/;
-const SET_MEMBERSHIP = /set group\.membership=coordinator/;
+const ONLY_IN_KAFKA = /only in Kafka.*follow "Changed settings"/;
 const COPY_ADVICE = /only in ZooKeeper.*stop the group, and copy the offsets/;
 const CONTINUES = { values: ['backlog'], log: [] };
 
@@ -52,16 +51,16 @@ describe('a group with a backlog that restarts', () => {
   it.each<[string, before: Settings, wrong: Settings, RegExp, advised: Settings]>([
     ['as a coordinator group', ZOOKEEPER, LEFTOVER, COPY_TO_KAFKA, LEFTOVER],
     ['as a coordinator group with latest', ZOOKEEPER, { ...LEFTOVER, ...LATEST }, COPY_TO_KAFKA, LEFTOVER],
-    ['without group.membership', COORDINATOR, ZOOKEEPER, SET_MEMBERSHIP, LEFTOVER],
-    ['without offsets.storage', KAFKA, ZOOKEEPER, SET_STORAGE, KAFKA],
-    ['without offsets.storage, with latest', KAFKA, LATEST, SET_STORAGE, KAFKA],
+    ['without group.membership', COORDINATOR, ZOOKEEPER, ONLY_IN_KAFKA, LEFTOVER],
+    ['without offsets.storage', KAFKA, ZOOKEEPER, ONLY_IN_KAFKA, KAFKA],
+    ['without offsets.storage, with latest', KAFKA, LATEST, ONLY_IN_KAFKA, KAFKA],
     ['with offsets in Kafka, but no dual commit', ZOOKEEPER, KAFKA, COPY_ADVICE, KAFKA],
     ['with the same and latest', ZOOKEEPER, { ...KAFKA, ...LATEST }, /only in ZooKeeper/, KAFKA],
     [
       'migrating, without offsets.storage',
       KAFKA,
       { ...MIGRATING, ...LATEST },
-      SET_STORAGE,
+      ONLY_IN_KAFKA,
       { ...MIGRATING, ...KAFKA },
     ],
     [
@@ -88,19 +87,17 @@ describe('a group with a backlog that restarts', () => {
     await trial.read(DUAL);
     await trial.leaveBacklog(KAFKA);
     const run = await trial.start(ZOOKEEPER);
-    await trial.untilLogged(run, SET_STORAGE);
+    await trial.untilLogged(run, ONLY_IN_KAFKA);
     await trial.finish(run);
     expect(await trial.read(KAFKA)).toEqual(CONTINUES);
   });
 
-  it('correctly after a mistaken run is told to ignore the offsets in Kafka', async () => {
+  it('correctly after a mistaken run is told that the offsets in Kafka may be stale', async () => {
     await using trial = await SettingsTrial.on(cluster);
     await trial.leaveBacklog(ZOOKEEPER);
     await trial.read(KAFKA);
     const run = await trial.start(ZOOKEEPER);
-    expect(await trial.untilLogged(run, SET_STORAGE)).toMatch(
-      /Ignore this warning if.*wrong settings.*If the group normally has/,
-    );
+    expect(await trial.untilLogged(run, ONLY_IN_KAFKA)).toMatch(/Unless they are stale/);
     expect((await trial.finish(run)).values).toEqual(['backlog']);
   });
 
@@ -117,10 +114,7 @@ describe('a group with a backlog that restarts', () => {
     await using trial = await SettingsTrial.on(cluster);
     await trial.read(earlier);
     const run = await trial.start(NO_CHROOT);
-    await trial.untilLogged(
-      run,
-      /reads these topics without it, first.*copy its offsets.*"A forgotten chroot"/,
-    );
+    await trial.untilLogged(run, /after copying any offsets.*"A forgotten chroot"/);
     await trial.produce('old');
     await trial.finish(run);
     await trial.produce('backlog');
@@ -143,8 +137,8 @@ describe('a member that joins a running group', () => {
   it.each<[string, Settings, Settings, RegExp]>([
     ['without the chroot', ZOOKEEPER, NO_CHROOT, ADD_CHROOT],
     ['at the coordinator', ZOOKEEPER, LEFTOVER, COPY_TO_KAFKA],
-    ['without group.membership', COORDINATOR, ZOOKEEPER, SET_MEMBERSHIP],
-    ['without offsets.storage', KAFKA, ZOOKEEPER, SET_STORAGE],
+    ['without group.membership', COORDINATOR, ZOOKEEPER, ONLY_IN_KAFKA],
+    ['without offsets.storage', KAFKA, ZOOKEEPER, ONLY_IN_KAFKA],
     ['with offsets only in Kafka', ZOOKEEPER, KAFKA, /only in ZooKeeper/],
   ])('%s warns', async (_, others, own, pattern) => {
     await using trial = await SettingsTrial.on(cluster, 2);

@@ -107,13 +107,11 @@ export class SettingsTrial implements AsyncDisposable {
     return result;
   }
 
-  /** Runs the commands that a warning quotes. An export goes into the import. */
+  /** Runs the commands of the manual's section "A stopped group", if a warning points to it. */
   async follow(warning: string): Promise<void> {
-    let exported = '';
-    for (const [, line = ''] of warning.matchAll(/"(?:zkconsumer )?(\w+-offsets[^"]*)"/g)) {
-      if (line.startsWith('import')) await this.command(`${line} --from-file -`, undefined, exported);
-      else exported = (await this.command(line)).stdout;
-    }
+    if (!warning.includes('"A stopped group"')) return;
+    const { stdout } = await this.command('export-offsets --offsets-storage zookeeper');
+    await this.command('import-offsets --offsets-storage kafka --from-file -', undefined, stdout);
   }
 
   untilLogged({ log }: Run, pattern: RegExp): Promise<string> {

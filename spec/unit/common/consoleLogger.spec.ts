@@ -93,3 +93,19 @@ describe('consoleLogger names the causes', () => {
     expect(warn).toEqual([[`${PREFIX} failed: ${text}`]]);
   });
 });
+
+it('consoleLogger writes an error with its cause and code before the advice', () => {
+  const logger = consoleLogger('billing');
+  const { warn } = written(() => {
+    logger.warn('it fails. Raise a.b', { error: new Error('fetch failed', { cause: new Error('refused') }) });
+    logger.warn('it fails. Raise a.b', { error: new ConnectorError('NOT_OWNED', 'why') });
+    logger.warn('it fails. Raise a.b', { error: new Error('Too late.') });
+    logger.warn('it fails: Late. Very late. Raise a.b', { error: new Error('Late. Very late') });
+  });
+  expect(warn).toEqual([
+    [`${PREFIX} it fails: fetch failed (cause: refused). Raise a.b`],
+    [`${PREFIX} it fails: why [NOT_OWNED]. Raise a.b`],
+    [`${PREFIX} it fails: Too late. Raise a.b`],
+    [`${PREFIX} it fails: Late. Very late. Raise a.b`],
+  ]);
+});

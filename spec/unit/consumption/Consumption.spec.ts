@@ -258,7 +258,7 @@ describe('Consumption, stopping', () => {
     expect(performance.now() - startedMs).toBeGreaterThanOrEqual(95);
     expect(member.warnings).toEqual([
       expect.stringMatching(
-        /processing orders\/0 at offset 2 takes longer than rebalance\.drain\.timeout\.ms \(100\).*order of a key.*Scala/,
+        /processing orders\/0 at offset 2 takes longer than rebalance\.drain\.timeout\.ms \(100\).*raise.*Scala/,
       ),
     ]);
     expect(member.store.stored.get('orders/0')).toBe(2);
@@ -282,8 +282,8 @@ describe('Consumption, stopping', () => {
   });
 
   it.each([
-    { drainMs: 2000, ending: /Scala members, .* must together take less than 6000 ms$/ },
-    { drainMs: 5000, ending: /Scala members, .* must together take less than 6000 ms$/ },
+    { drainMs: 2000, ending: /Scala members, keep it well below 6000\)$/ },
+    { drainMs: 5000, ending: /Scala members, keep it well below 6000\)$/ },
     { drainMs: 25_000, ending: /raise rebalance\.drain\.timeout\.ms$/ },
   ])(
     'names the limit for Scala members unless the drain timeout is beyond it already: $drainMs',

@@ -66,7 +66,11 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
   it('shrinks until a batch blocks for half the time that endangers the session, with one warning, and stays there', async () => {
     expect(await sizesOf(5, (size) => block(10 * size))).toEqual([400, 50, 50, 50, 50]);
     expect(warn.mock.calls).toEqual([
-      [expect.stringMatching(/blocked for 4000 ms .* orders\/0 \(size 400\).* limited to 50 .*maxMessages/)],
+      [
+        expect.stringMatching(
+          /blocked for 4000 ms .* orders\/0 \(size 400\).* limited to 50 .*forEachInThread/,
+        ),
+      ],
     ]);
   });
 
@@ -88,7 +92,7 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
     const sizes = await sizesOf(5, (size, index) => sleep(index === 0 ? 0 : 10 * size), {});
     expect(sizes).toEqual([32, 1_000, 80, 100, 100]);
     expect(warn.mock.calls).toEqual([
-      [expect.stringMatching(/took 10000 ms.*drain.*Set maxMessages to 80,/)],
+      [expect.stringMatching(/took 10000 ms.*drain.*Set maxMessages to 80$/)],
     ]);
   });
 
@@ -184,6 +188,6 @@ it('a loop that marks its messages is not told that its slow batches are repeate
     if (nextOffset === 1_500) stream.close();
   });
   await passUntil(loop);
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/Other partitions.*Set maxMessages to 80,/)]]);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/Other partitions.*Set maxMessages to 80$/)]]);
   expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('repeat'));
 });

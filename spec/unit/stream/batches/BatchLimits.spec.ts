@@ -364,7 +364,7 @@ describe.each([1, 12])('the warning about slow batches on %i partitions', (parti
     sizesOf(1, work);
     expect(warnings).toEqual([]);
     sizesOf(3 * partitions, work, { partitions });
-    expect(warnings).toEqual([expect.stringMatching(/size 1000.*can repeat.*Set maxMessages to 1[4-7],/)]);
+    expect(warnings).toEqual([expect.stringMatching(/size 1000.*can repeat.*Set maxMessages to 1[4-7]$/)]);
   });
 
   it.each([
@@ -383,6 +383,6 @@ describe.each([1, 12])('the warning about slow batches on %i partitions', (parti
 
   it('comes at once for max.poll.interval.ms', () => {
     sizesOf(1, () => ({ tookMs: 400_000, isLeftOut: true }));
-    expect(warnings).toEqual([expect.stringMatching(/max.poll.interval.ms.*Set maxMessages to 375,/)]);
+    expect(warnings).toEqual([expect.stringMatching(/max.poll.interval.ms.*Set maxMessages to 375$/)]);
   });
 });

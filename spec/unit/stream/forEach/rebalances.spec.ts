@@ -90,7 +90,7 @@ describe('forEach in a rebalance', () => {
     ['takes too long', {}, 'rebalance.drain.timeout.ms (100)'],
     ['throws', PATIENT, 'the callback threw an error, and the partition is being released'],
   ])(
-    'suggests lowering maxAhead if messages are queued behind a call with the same key that %s',
+    'counts the overtaken messages that are queued behind a call with the same key that %s',
     async (how, options, cause) => {
       await using broker = await brokerWith(0);
       broker.log('orders', 0).append(...Array.from('xxxyx', (key) => ({ key: Buffer.from(key) })));
@@ -103,12 +103,11 @@ describe('forEach in a rebalance', () => {
       await released;
       expect(member.warnings).toEqual([
         expect.stringContaining(
-          `${cause}. 2 of these messages had not started yet. Later messages with other keys have overtaken them, ` +
-            'and are repeated too. To repeat fewer messages, lower maxAhead',
+          `${cause}; later messages with other keys have overtaken 2 of these, and are repeated too`,
         ),
       ]);
       expect(member.warnings[0]).toContain('at offset 0, 1, 2 was interrupted');
-      expect(member.warnings[0]?.includes('breaks the order of a key')).toBe(how === 'takes too long');
+      expect(member.warnings[0]?.includes('raise rebalance.drain.timeout.ms')).toBe(how === 'takes too long');
     },
   );
 
