@@ -30,7 +30,7 @@ describe.each(NAMES)('the library for %s', (codec) => {
   /** The size of the memory that the next set is decoded in. */
   const memoryBytes = (): number | undefined => library.decode(small, 5)?.buffer.byteLength;
 
-  // Otherwise our own decoder would hide that it never works.
+  // Otherwise a fallback decoder would hide that it never works.
   it.each(vectorsOf(codec).filter(({ magic }) => magic === 2))('reads $name', ({ compressed, plain }) => {
     expect(library.decode(compressed, plain.length)?.equals(plain)).toBe(true);
   });
@@ -62,13 +62,14 @@ describe.each(NAMES)('the library for %s', (codec) => {
     expect(memoryBytes()).toBeLessThanOrEqual(before);
   });
 
-  it('leaves a set above 16 MiB to the fallback decoder, and retains no memory from the attempt', () => {
+  it('does not take its fast path for a set above 16 MiB, and retains no memory from that set', () => {
     const before = memoryBytes() ?? 0;
     const set = largeSet(codec, 17);
 
     expect(library.decode(set, 17 * MIB)).toBeNull();
     expect(memoryBytes()).toBeLessThanOrEqual(before);
     expect(inflate(codec, set, { maxBytes: 17 * MIB }).equals(Buffer.alloc(17 * MIB, 'a'))).toBe(true);
+    expect(memoryBytes()).toBeLessThanOrEqual(before);
   });
 });
 

@@ -116,6 +116,15 @@ describe.each(implementations)('zstd %s', (_name, inflate) => {
     expect(performance.now() - startedMs).toBeLessThan(20_000);
   });
 
+  it('reports output above the stated size as damage', () => {
+    for (const contentBytes of [1, 2]) {
+      const compressed = header(0x80, 0, contentBytes, 0, 0, 0);
+      const error = errorOf(() => inflate(compressed, AMPLE_BYTES));
+
+      expect(isTooLarge(error)).toBe(false);
+    }
+  });
+
   it('uses the size in the header as a limit', () => {
     expect(inflate(sized(3), 3).toString()).toBe('abc');
     expect(isTooLarge(errorOf(() => inflate(sized(3), 2)))).toBe(true);

@@ -210,7 +210,7 @@ function distanceOf(value: number, literalLength: number, distances: number[]): 
 }
 
 /** The bytes of a stream that is read from its end, where a mark shows the first bit. */
-export function backwards(fields: readonly (readonly [value: number, bits: number])[]): number[] {
+function backwards(fields: readonly (readonly [value: number, bits: number])[]): number[] {
   let stream = 1n;
   for (const [value, bits] of fields) stream = (stream << BigInt(bits)) | BigInt(value);
   const bytes: number[] = [];
