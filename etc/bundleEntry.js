@@ -13,7 +13,7 @@ const { buildSync } = require('esbuild');
 
 const zstdWasm = path.resolve(process.argv[2], 'kafka/compression/zstdWasm.js');
 const base64 = Buffer.from(require(zstdWasm).zstdWasm()).toString('base64');
-const licences = readFileSync(path.join(__dirname, '../node_modules/zstddec/LICENSE'), 'utf8');
+const licences = readFileSync(path.join(path.dirname(require.resolve('zstddec')), '../LICENSE'), 'utf8');
 writeFileSync(
   zstdWasm,
   `/*!\nThe WebAssembly code of zstddec, which contains Zstandard's decoder, has these licences:\n\n${licences}*/\nexports.zstdWasm = () => Buffer.from('${base64}', 'base64');\n`,
