@@ -268,12 +268,11 @@ describe('the join', () => {
   ])('with %s, members that share nothing join the keys %j', async (strategy, expected) => {
     const topics = ['orders', 'payments'];
     for (const topic of topics) cluster.createTopic(topic, { partitions: 3 });
-    const code = recipe('A join of two topics').replace("'range'", `'${strategy}'`);
+    const code = recipe('A join of two topics');
+    const settings = { ...inGroup(), 'partition.assignment.strategy': strategy };
     const joined: Record<string, unknown> = {};
     const onJoined = (key: string, pair: unknown): unknown => (joined[key] = pair);
-    const running = [0, 1].map(() =>
-      run(code, { ...LIBRARY, settings: inGroup(), pairs: new Map(), onJoined }),
-    );
+    const running = [0, 1].map(() => run(code, { ...LIBRARY, settings, pairs: new Map(), onJoined }));
     const untilAllAt = (offset: number): Promise<unknown> =>
       waitFor(
         () =>
