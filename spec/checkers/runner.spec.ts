@@ -184,8 +184,10 @@ describe('npm run test:release', () => {
     ).toEqual([
       'integration/migration/earlierRelease.release.spec.ts (embedded)',
       'integration/migration/earlierRelease.release.spec.ts (real)',
+      'integration/previousRelease.announcements.release.spec.ts (embedded)',
       'integration/previousRelease.release.spec.ts (embedded)',
       'integration/previousRelease.release.spec.ts (real)',
+      'integration/previousRelease.topicId.release.spec.ts (embedded)',
       'package/previousRelease.release.spec.ts (embedded)',
       'package/readme.release.spec.ts (embedded)',
     ]);
