@@ -64,6 +64,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'unfinished work committed after a loss',
+    searchFrom: 7,
     rule: 'only processed messages are committed',
     edits: [
       {
@@ -109,7 +110,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'lost trigger',
-    searchFrom: 39,
+    searchFrom: 3,
     rule: 'settles',
     edits: [
       {
@@ -149,7 +150,6 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'commit past an unfinished message',
-    searchFrom: 4,
     rule: 'only processed messages are committed',
     edits: editsOf('forEach commits past unfinished messages'),
   },
@@ -402,6 +402,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'leaving twice is no error',
+    searchFrom: 4,
     rule: 'left messages come again',
     edits: [{ file: 'lib/stream/LeftMessages.ts', find: 'count === 2', replace: 'false' }],
   },
@@ -418,11 +419,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'late commit lost',
+    searchFrom: 2,
     rule: 'late commits follow',
     edits: [{ file: MANUAL, find: 'this.#commitWhenProcessed(one);', replace: ';' }],
   },
   {
     name: 'late commit after a seek',
+    searchFrom: 5,
     rule: 'commits are stored',
     edits: [{ file: MANUAL, find: ' || partition.reader.jumps !== jumps', replace: '' }],
   },
