@@ -9,8 +9,8 @@ compression codecs. Coordinator groups, whose membership the brokers manage, nee
 
 ## Versions of this package
 
-- A program keeps working with later versions, apart from the corrections under "Check before you upgrade" in the [changelog](../../CHANGELOG.md).
-- Every version reads all data that earlier ones have stored in ZooKeeper, Kafka or offsets files, and shares a group with their members.
+- A program keeps working with later versions, unchanged or after the steps with which each version's [changelog](../../CHANGELOG.md) begins.
+- Every version reads all data that earlier ones have stored in ZooKeeper, Kafka or offsets files, and shares a group with members of 1.0 and later.
 - The public entry points are \`zookeeper-consumer-connector\`, its paths \`/admin\` and \`/testing\`, and the command \`zkconsumer\`.
 - The texts of errors and log messages may change. Match error codes, events and fields instead.
 
