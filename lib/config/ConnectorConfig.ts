@@ -63,9 +63,8 @@ export interface ConnectorConfig {
    * least 6 s. If you do not set it, the member requests 30 s from brokers before Kafka 0.10.1, which usually
    * allow no more, and 10 s from brokers that refuse its first request.
    *
-   * With `group.protocol=consumer`, the brokers set the session timeout. The default of `session.timeout.ms`
-   * does not shorten it. If you set a lower value yourself, this member only stops delivering messages sooner
-   * when its heartbeats fail.
+   * With `group.protocol=consumer`, the brokers set the session timeout. If you set a lower value, this
+   * member only stops delivering sooner when its heartbeats fail.
    * - Allowed: a whole number from 3 to 2147483647 (ms)
    * - Default: 45000
    * - Only for coordinator groups
@@ -82,10 +81,9 @@ export interface ConnectorConfig {
   readonly 'heartbeat.interval.ms'?: number | string | undefined;
 
   /**
-   * The longest time that your code may take before it asks a stream for the next message. If it takes
-   * longer, the stream loses its partitions. This setting is also how long a rebalance waits for this member
-   * to rejoin (at least 1 s). With `group.protocol=classic`, a rebalance waits at least `session.timeout.ms`
-   * and two heartbeat intervals.
+   * The longest time that your code may take before it asks a stream for the next message. After that, the
+   * stream loses its partitions. A rebalance also waits this long for the member to rejoin, but at least 1 s,
+   * and with `group.protocol=classic` at least `session.timeout.ms` plus two heartbeat intervals.
    * - Allowed: a whole number from 1 to 2147483647 (ms)
    * - Default: 300000
    * - Only for coordinator groups
@@ -394,10 +392,9 @@ export interface ConnectorConfig {
   readonly 'fetch.max.wait.ms'?: number | string | undefined;
 
   /**
-   * With `read_committed`, you get no messages from aborted transactions. Reading waits at the first open
-   * transaction until it ends, with a warning after 30 s. `auto.offset.reset=largest` also starts at that
-   * transaction, not at the end of the log. `read_uncommitted` does not wait, and delivers all messages.
-   * Brokers before Kafka 0.11 have no transactions, so the setting makes no difference there.
+   * `read_committed` hides the messages of aborted transactions, and waits at an open transaction.
+   * `auto.offset.reset=largest` also starts there, not at the end of the log. `read_uncommitted` delivers all
+   * messages without waiting. Brokers before Kafka 0.11 have no transactions.
    * - Allowed: "read_uncommitted" or "read_committed"
    * - Default: read_committed
    */
@@ -502,10 +499,9 @@ export interface ConnectorConfig {
    *   ago.
    * - `none` does not start. The partition stops with an error until you call `seek`.
    *
-   * A partition that is added while the group is reading its topic starts at its first message, even with
-   * `largest` or `by_duration`. If you seek past the end of a partition that is being read, it continues at
-   * the end, even with `smallest` or `by_duration`. With `none`, the partition stops with an error in both
-   * cases. See docs/reference/delivery.md.
+   * Except with `none`, a partition that is added while the group is reading starts at its first message, and
+   * a seek past the end of a partition that is being read continues at the end. See
+   * docs/reference/delivery.md.
    * - Allowed: "smallest", "largest" or "none" (also "earliest" for "smallest", "latest" for "largest"), or
    *   "by_duration:" with an ISO 8601 duration such as PT1H30M or P7D
    * - Default: smallest
@@ -564,11 +560,9 @@ export interface ConnectorConfig {
   readonly 'offsets.commit.max.retries'?: number | string | undefined;
 
   /**
-   * `createMessageStreams` waits for the member's first rebalance. After this many failed attempts, it stops
-   * waiting and resolves with your streams anyway. The connector keeps retrying in the background, with a
-   * backoff that doubles up to 30 s. Unless you set this, a member of a ZooKeeper group that has no
-   * partitions yet waits longer while their owner may still be finishing its messages, if that owner runs
-   * version 2.0 or later of this package.
+   * After this many failed attempts at the first rebalance, `createMessageStreams` resolves anyway. The
+   * connector keeps retrying, with a backoff that doubles up to 30 s. Unless you set this, a ZooKeeper member
+   * without partitions also waits for an owner of version 2.0 or later that is finishing its messages.
    * - Allowed: a whole number from 1 to 2147483647
    * - Default: 4
    * - Default in coordinator groups: 50
@@ -645,9 +639,8 @@ export interface ConnectorConfig {
    * How long a rebalance or shutdown waits for messages that are being processed, and for the rebalance
    * listener. Set it above the time of your slowest call, as docs/guide/production.md explains.
    *
-   * While a ZooKeeper group has a member that runs the old Scala consumer or version 1.x of this package, the
-   * default is 2000, because Scala consumers give up after 6 s. A value that you set always applies, so read
-   * docs/reference/jvm-groups.md before you set one in such a group.
+   * While a ZooKeeper group has Scala or 1.x members, the default is 2000, because Scala members give up
+   * after 6 s. A value that you set always applies, so read docs/reference/jvm-groups.md first.
    *
    * With `group.membership=migrating`, the default is otherwise that of a coordinator group.
    *
