@@ -431,6 +431,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'a batch that stops for a drain counts as done',
+    searchFrom: 38,
     rule: 'only processed messages are committed',
     edits: [{ file: 'lib/stream/forEach/Task.ts', find: 'this.#watchesDraining = true;', replace: '' }],
   },
@@ -489,7 +490,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'a retry does not wait for its lent slot',
-    searchFrom: 365,
+    searchFrom: 85,
     rule: 'concurrency holds',
     edits: [
       { file: 'lib/stream/forEach/Slots.ts', find: 'task.mayRetry && !this.#mayCall', replace: 'false' },
@@ -527,16 +528,19 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'until takes a missing topic for the end',
+    searchFrom: 3,
     rule: 'until holds',
     edits: [{ file: EMPTY_STREAMS, find: 'throw missingTopic(topic);', replace: 'return;' }],
   },
   {
     name: 'until takes a crashed owner for the end',
+    searchFrom: 23,
     rule: 'until holds',
     edits: [{ file: EMPTY_STREAMS, find: 'await this.#outwaitPredecessors(signal);', replace: ';' }],
   },
   {
     name: 'largest skips what retention has left',
+    searchFrom: 5,
     rule: 'nothing is skipped',
     edits: [
       {
@@ -548,12 +552,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'an added topic starts after the idle fetch',
+    searchFrom: 66,
     rule: 'nothing is skipped',
     edits: [{ file: 'lib/fetch/BrokerFetcher.ts', find: 'this.#starts.add(assigned);', replace: ';' }],
   },
   {
     name: 'added partition starts at its end',
-    searchFrom: 2,
+    searchFrom: 3,
     rule: 'nothing is skipped',
     edits: [{ file: PARTITION, find: 'this.#evidence = evidence;', replace: '' }],
   },
@@ -596,7 +601,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'calls give up after one attempt',
-    searchFrom: 2,
+    searchFrom: 5,
     rule: 'calls succeed',
     edits: [{ file: 'lib/group/CallWait.ts', find: 'if (isRoutine(error))', replace: 'if (false)' }],
   },

@@ -120,6 +120,8 @@ export function drawScene(draw: Draw, seed: number): Scene {
   const settings = {
     ...settingsOf(group),
     ...(isQuiet && slowTimings(group)),
+    // `addMessageStreams` must find the start of its topic, without waiting for the other topic's long idle fetch.
+    ...(kind === 'offsets deleted in a run' && { 'fetch.wait.max.ms': 20_000 }),
     ...(kind === 'other client' && { 'auto.commit.interval.ms': RENEWAL_MS }),
     ...(!isAimed &&
       name !== 'consumer' &&
