@@ -124,7 +124,7 @@ export const recreationWithoutTopicIds = exception(
  * Allows repeats after a topic was recreated on brokers without topic ids, if the owner read the new topic from its
  * position in the old topic. A fetch can return before ZooKeeper's watch event reports the recreation. See
  * `mayMisreadLog` for the rules that this turns off.
- * See "A topic is deleted and created again" in docs/reference/delivery.md#what-may-be-repeated-or-lost.
+ * See docs/reference/delivery.md#recreated-topic.
  */
 export const fetchPrecedesNewsOfRecreation = exception(
   ({ rules }, { rewrite, deliveries, oldDeliveries }: RewrittenLog) => {
