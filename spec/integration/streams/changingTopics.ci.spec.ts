@@ -107,15 +107,16 @@ describe.each(KINDS)('a member of the kind $kind (static: $isStatic)', ({ kind, 
     },
   );
 
-  it.concurrent("a loop with until: 'end' over an added topic that does not exist ends", async () => {
+  it.concurrent("a loop with until: 'end' over an added topic that does not exist rejects", async () => {
     await using scene = await start({ load: false });
     const { group, member } = scene;
     await member.start();
     const missing = `${group.topic}-missing`;
     const [stream] = (await member.connector.addMessageStreams({ [missing]: 1 })).get(missing) ?? [];
-    let hasEnded = false;
-    void stream?.forEach(() => undefined, { until: 'end' }).then(() => (hasEnded = true));
-    await group.until('the end of the loop', () => hasEnded);
+    await expect(stream?.forEach(() => undefined, { until: 'end' })).rejects.toMatchObject({
+      code: 'BROKER_ERROR',
+      context: { topic: missing },
+    });
     expect(member.connector.state).toBe('running');
   });
 
