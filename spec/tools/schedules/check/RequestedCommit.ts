@@ -15,7 +15,7 @@ export interface RequestedCommit {
   readonly owner: Ownership | undefined;
   /** The time by which the proxies must have recorded every request that the call sent. */
   readonly recordedMs: number;
-  /** The partition's commit requests from all members up to `recordedMs`, except those that the server refused. */
+  /** The partition's commit requests from all members up to `recordedMs`, except refused ones and backups. */
   readonly sent: readonly Commit[];
   /** The successful commit requests of the calling member since it became the partition's owner. */
   readonly storedByCaller: readonly Commit[];
@@ -34,7 +34,12 @@ export function requestedCommit(
   const { member, atMs, endMs } = call;
   const owner = lastOwnership(partition.ownerships, member, atMs);
   const recordedMs = endMs + realProxyDelayMs(history);
-  const sent = partition.commits.filter((one) => one.outcome !== 'refused' && one.sentMs <= recordedMs);
+  // While a migrating group uses the coordinator, the copies in ZooKeeper are only a backup, and lag behind.
+  const isBackup = (one: Commit): boolean =>
+    one.isCopy && one.store === 'zookeeper' && owner?.side === 'coordinator';
+  const sent = partition.commits.filter(
+    (one) => one.outcome !== 'refused' && one.sentMs <= recordedMs && !isBackup(one),
+  );
   const storedByCaller = sent.filter(
     (one) =>
       one.member === member &&
