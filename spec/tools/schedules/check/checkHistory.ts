@@ -14,7 +14,12 @@ import {
   onlyProcessedIsCommitted,
 } from './commitRules';
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
-import { mayMisreadLog, newOwnerNoticesRecreationLate, offsetsHaveExpired } from './exceptions';
+import {
+  mayMisreadLog,
+  newOwnerNoticesRecreationLate,
+  offsetsHaveExpired,
+  retryStoredTruncatedOffset,
+} from './exceptions';
 import { offsetsLast } from './expiryRules';
 import type { History } from './History';
 import { leavingTwiceIsReported, leftMessagesComeAgain } from './leftRules';
@@ -144,5 +149,8 @@ function* checkRewrittenLog(history: History, log: RewrittenLog): Iterable<Viola
   yield* noOldOffsetIsWrittenBack(log);
   const remaining = log.remaining();
   for (const rule of OFFSET_RULES)
-    yield* [...rule(history, remaining)].filter((one) => !newOwnerNoticesRecreationLate(history, log, one));
+    yield* [...rule(history, remaining)].filter(
+      (one) =>
+        !newOwnerNoticesRecreationLate(history, log, one) && !retryStoredTruncatedOffset(history, log, one),
+    );
 }

@@ -116,3 +116,19 @@ export const offsetsHaveExpired = exception(
     );
   },
 );
+
+/**
+ * Allows the owner `next` to start without an offset although the previous owner did a seek, if the position that the
+ * previous owner committed has expired in between. The rule "offsets last" checks whether the expiry was allowed.
+ * See docs/reference/delivery.md#how-long-offsets-last.
+ */
+export const offsetExpiredAfterSeek = exception(
+  (history, { partition, toMs }: Ownership, next: Ownership, position: number) =>
+    next.position < 0 &&
+    history
+      .all('offset expired')
+      .some(
+        (one) =>
+          one.partition === partition && one.offset === position && one.atMs > toMs && one.atMs < next.fromMs,
+      ),
+);

@@ -88,6 +88,28 @@ export const renewalKeepsTruncatedOffset = exception(
 );
 
 /**
+ * Allows a member to move the stored offset back to a truncation point, if that offset was stored by the retry of a
+ * commit from before the truncation. The retry still points into the removed messages, even if the member has since
+ * read that far in the new log.
+ * See "moves it back" in docs/reference/delivery.md#truncated-log.
+ */
+export const retryStoredTruncatedOffset = exception(
+  (_history, { partition, rewrite }: RewrittenLog, { rule, atMs }: Violation) => {
+    if (rule !== 'offsets never go back' || rewrite.cause !== 'election') return false;
+    const { commits } = partition;
+    const back = commits.find((one) => one.atMs === atMs && one.offset === rewrite.endOffset);
+    if (back === undefined) return false;
+    const own = commits.filter((one) => one.member === back.member && one.sentMs < back.sentMs);
+    const [retry, ...earlier] = own.toSorted((a, b) => b.sentMs - a.sentMs);
+    const attempts = earlier.slice(0, earlier.findIndex(({ sentMs }) => sentMs < rewrite.atMs) + 1);
+    return (
+      attempts.length > 0 &&
+      attempts.every((one) => one.offset === retry?.offset && (one.outcome !== 'stored' || one.isAbandoned))
+    );
+  },
+);
+
+/**
  * Allows skips and repeats after a truncation on old brokers. A member needs leader epochs to detect a truncation, and
  * these brokers do not provide them.
  * See docs/reference/delivery.md#when-a-truncation-goes-undetected.

@@ -5,8 +5,8 @@
  */
 import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
-import { topicOf, type Period } from '../History';
-import type { LateCommit } from '../lateCommits';
+import { commitLimitMs, topicOf, type Period } from '../History';
+import { lateCommitsOf, type LateCommit } from '../lateCommits';
 import {
   furthestPosition,
   lastOwnership,
@@ -267,6 +267,27 @@ export const lateCommitWaitsForOthersMs = tolerance((history, { member, fromMs, 
     if (sentMs <= freeMs + CALL_LIMIT_MS) freeMs = Math.max(freeMs, atMs);
   return Math.min(freeMs, toMs) - fromMs;
 });
+
+/**
+ * Allows the requests of a late commit for one commit timeout after the end of a `commitOffsets` call behind which it
+ * has waited. The timeout of a commit begins only when it is its turn.
+ * See docs/reference/offsets.md#overlapping-commits.
+ */
+export const lateCommitWaitedForCall = exception((history, { member, partition, offset, sentMs }: Commit) =>
+  lateCommitsOf(history)
+    .filter((late) => late.member === member && late.partition === partition && late.offset === offset)
+    .some(({ fromMs }) =>
+      callsOf(history).some(
+        (call) =>
+          call.member === member &&
+          isCommit(call) &&
+          call.atMs <= fromMs &&
+          fromMs < call.endMs &&
+          fromMs <= sentMs &&
+          sentMs <= call.endMs + commitLimitMs(history.rules),
+      ),
+    ),
+);
 
 /**
  * Allows a late commit to be delayed or to fail, up to one session timeout after a fault that can make requests fail.
