@@ -118,17 +118,22 @@ export const offsetsHaveExpired = exception(
 );
 
 /**
- * Allows the owner `next` to start without an offset although the previous owner did a seek, if the position that the
- * previous owner committed has expired in between. The rule "offsets last" checks whether the expiry was allowed.
+ * Allows the owner `next` to start without an offset although the previous owner did a seek, if the stored offset has
+ * expired in between. That offset must lie between `least` and `most`, where `next` would otherwise have had to start.
+ * The rule "offsets last" checks whether the expiry was allowed.
  * See docs/reference/delivery.md#how-long-offsets-last.
  */
 export const offsetExpiredAfterSeek = exception(
-  (history, { partition, toMs }: Ownership, next: Ownership, position: number) =>
+  (history, { partition, toMs }: Ownership, next: Ownership, least: number, most: number) =>
     next.position < 0 &&
     history
       .all('offset expired')
       .some(
         (one) =>
-          one.partition === partition && one.offset === position && one.atMs > toMs && one.atMs < next.fromMs,
+          one.partition === partition &&
+          one.offset >= least &&
+          one.offset <= most &&
+          one.atMs > toMs &&
+          one.atMs < next.fromMs,
       ),
 );
