@@ -5,7 +5,7 @@
  */
 import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
-import { commitLimitMs, topicOf, type Period } from '../History';
+import { commitLimitMs, topicOf, TRANSIT_MS, type Period } from '../History';
 import { lateCommitsOf, type LateCommit } from '../lateCommits';
 import {
   furthestPosition,
@@ -287,6 +287,24 @@ export const lateCommitWaitedForCall = exception((history, { member, partition, 
           sentMs <= call.endMs + commitLimitMs(history.rules),
       ),
     ),
+);
+
+/**
+ * Allows a late commit to be dropped if its message has outlasted the drain timeout of the rebalance that releases the
+ * partition. The next owner then repeats the message, even if it is finished before the release is complete.
+ * See "still busy" in docs/reference/delivery.md#rebalance-and-shutdown.
+ */
+export const lateCommitAfterDrainTimeout = exception(
+  (history, { member, stopMs, toMs }: Ownership, { fromMs }: LateCommit) =>
+    history
+      .of(member, 'drained')
+      .some(
+        ({ sinceMs, atMs }) =>
+          stopMs <= sinceMs &&
+          atMs - sinceMs >= history.rules.drainMs - TRANSIT_MS &&
+          atMs <= fromMs &&
+          fromMs <= toMs,
+      ),
 );
 
 /**
