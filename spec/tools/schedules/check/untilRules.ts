@@ -1,6 +1,7 @@
 /** The rules for loops with the option `until`. */
 import {
   brokerHidesTopic,
+  classicJoinDoesNotWaitInMixedGroup,
   isolatedBrokerReportsOldEnd,
   outageHidesMissingTopic,
   realServerSlackMs,
@@ -95,6 +96,7 @@ export function* untilWaitsForCrashedOwner(
       .of(member, 'assigned')
       .some((one) => one.atMs <= atMs && one.partitions.length > 0);
     if (!readsTopic || hasHadPartitions || !hasEndedByItself(history, loop)) continue;
+    if (classicJoinDoesNotWaitInMixedGroup(history, loop)) continue;
     yield {
       rule,
       atMs,
