@@ -8,7 +8,9 @@ import { Scene } from './Scene';
 import { GROUPS, RUN, type Figures, type Workload } from './Workload';
 
 export async function play(simulation: Simulation, workload: Workload, seed: number): Promise<Figures> {
-  const { members, partitions, backlog } = GROUPS[workload.change];
+  const { members, partitions, backlog: usualBacklog } = GROUPS[workload.change];
+  // With the heavy tail, rebalances wait for the whole drain timeout, so the run is longer.
+  const backlog = workload.handler === 'heavy tail' ? 2 * usualBacklog : usualBacklog;
   const isBulk = workload.handler.endsWith('per batch');
   const scene = await Scene.start(simulation, seed, {
     members,
