@@ -34,6 +34,7 @@ export function mayMissRewrite(history: History, log: RewrittenLog): boolean {
     truncatedOffsetFromZookeeper,
     recreationWithoutTopicIds,
     commitRacesWithRecreation,
+    topicCheckFailsWithoutZookeeper,
     offsetOutlivesItsTopic,
   ].some((applies) => applies(history, log));
 }
@@ -190,6 +191,25 @@ export const commitRacesWithRecreation = exception((history, log: RewrittenLog) 
           .some((fault) => DELAYS.includes(fault.kind) || ('isolated' in fault && fault.isolated !== null)),
     );
 });
+
+/**
+ * Allows a member to commit an offset of a deleted topic to Kafka while ZooKeeper restarts, on brokers without topic
+ * ids. Only ZooKeeper can then tell the member that the topic was recreated, so the check before the commit fails.
+ * See "the topic check fails" in docs/reference/delivery.md#how-a-recreation-is-detected.
+ */
+export const topicCheckFailsWithoutZookeeper = exception(
+  (history, log: RewrittenLog) =>
+    !hasEpochsAndTopicIds(history.rules) &&
+    log
+      .writtenBack()
+      .some(
+        ({ member, store, sentMs }) =>
+          store === 'kafka' &&
+          history
+            .faultsOf(member, { fromMs: sentMs, toMs: sentMs })
+            .some(({ kind }) => kind === 'restart zookeeper'),
+      ),
+);
 
 /**
  * Allows skips and repeats after a topic was recreated, if an owner started at an offset of the old topic that was
