@@ -10,6 +10,7 @@ import { closeAbandonedSessions } from '../fetch/FetchSession';
 import type { Stall } from '../fetch/StalledPartitions';
 import type { Codecs } from '../kafka/compression/codecs';
 import { MemoryBudget } from '../stream/memory/MemoryBudget';
+import type { ConnectorStream } from '../stream/MessageStream';
 import { ALL, type PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { AutomaticCommits } from './AutomaticCommits';
 import type { Claim } from './Claim';
@@ -161,12 +162,7 @@ export class Consumption {
     for (const partition of starting) partition.start(listener);
     this.budget.divideAmong(owned);
     fetchers.start(starting);
-    for (const stream of this.streams) {
-      stream.start({
-        ...claim,
-        confirmEmpty: (signal) => this.emptyStreams.confirm(stream.topic, owned, claim.cluster, signal),
-      });
-    }
+    for (const stream of this.streams) this.#startStream(stream, claim, owned);
     void readPendingPositions({ ...this.#context, signal: fetchers.stopped }, starting, claim, onPosition);
   }
 
@@ -175,7 +171,7 @@ export class Consumption {
    * rebalance.
    */
   settle(): MovedPartitions {
-    const { owned } = this.claimed;
+    const { claim, owned } = this.claimed;
     const moved = {
       added: owned.filter((one) => !this.#kept.has(one)).map(barePartition),
       removed: this.#settled.filter((one) => !this.#kept.has(one)).map(barePartition),
@@ -183,8 +179,20 @@ export class Consumption {
     };
     this.#settled = owned;
     this.#kept = new Set(owned);
-    if (this.isRunning) for (const stream of this.streams) stream.settle();
+    if (claim === null || !this.isRunning) return moved;
+    for (const stream of this.streams) {
+      // A rebalance that changes no partition does not call `start`, even if a stream has been added.
+      if (!stream.hasStarted) this.#startStream(stream, claim, owned);
+      stream.settle();
+    }
     return moved;
+  }
+
+  #startStream(stream: ConnectorStream, claim: Claim, owned: readonly TopicPartition[]): void {
+    stream.start({
+      ...claim,
+      confirmEmpty: (signal) => this.emptyStreams.confirm(stream.topic, owned, claim.cluster, signal),
+    });
   }
 
   /**

@@ -327,6 +327,11 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.wake();
   }
 
+  /** True once `start` has been called. */
+  get hasStarted(): boolean {
+    return this.#lease !== NO_LEASE;
+  }
+
   /** Called when a rebalance or shutdown has stopped partitions, or may be about to add some. */
   stop(): void {
     this.#isSettled = false;
