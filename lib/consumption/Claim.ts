@@ -24,6 +24,8 @@ export interface Claim {
    * the topic. This decides where reading starts. The keys come from {@link keyOf}.
    */
   readonly evidence: ReadonlyMap<string, StartEvidence>;
+  /** True if the group has waited for all its members before this assignment, so that no crashed one has partitions. */
+  readonly hasOutwaitedCrashes?: boolean;
   readonly store: OffsetStore;
   readonly cluster: Cluster;
   readonly lease: Lease;

@@ -191,7 +191,7 @@ export class Consumption {
   #startStream(stream: ConnectorStream, claim: Claim, owned: readonly TopicPartition[]): void {
     stream.start({
       ...claim,
-      confirmEmpty: (signal) => this.emptyStreams.confirm(stream.topic, owned, claim.cluster, signal),
+      confirmEmpty: (signal) => this.emptyStreams.confirm(stream.topic, owned, claim, signal),
     });
   }
 

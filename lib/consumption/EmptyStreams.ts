@@ -5,6 +5,7 @@ import { excerpt } from '../common/excerpt';
 import { orError } from '../common/orError';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
+import type { Claim } from './Claim';
 
 /** How long a topic must stay missing. A broker that has just started may not know it yet. */
 const MISSING_MS = 3_000;
@@ -26,17 +27,14 @@ export class EmptyStreams {
   readonly #context: Context;
   /**
    * When the members that had crashed before this one started are gone from the group. Null before the first session,
-   * and in groups that need no wait.
+   * and without a group.
    */
   #predecessorsGoneMs: MonotonicMs | null = null;
 
   constructor(context: Context) {
     this.#context = context;
     const { config, events } = context;
-    const membership = config['group.membership'];
-    // With the classic protocol, the join itself waits for crashed members.
-    const isClassic = membership === 'coordinator' && config['group.protocol'] === 'classic';
-    if (membership === 'none' || isClassic) return;
+    if (config['group.membership'] === 'none') return;
     events.on('session:connected', ({ timeoutMs }) => {
       this.#predecessorsGoneMs ??= performance.now() + SESSIONS_PER_CRASH * timeoutMs + POLL_MS;
     });
@@ -56,7 +54,7 @@ export class EmptyStreams {
   async confirm(
     topic: string | null,
     owned: readonly TopicPartition[],
-    cluster: Cluster,
+    { cluster, hasOutwaitedCrashes = false }: Claim,
     signal: AbortSignal,
   ): Promise<void> {
     if (topic !== null && !owned.some((at) => at.topic === topic)) {
@@ -65,7 +63,7 @@ export class EmptyStreams {
       if (presence === 'missing' || this.absentTopics.includes(topic))
         await this.#awaitTopic(topic, cluster, signal);
     }
-    if (owned.length === 0) await this.#outwaitPredecessors(signal);
+    if (owned.length === 0 && !hasOutwaitedCrashes) await this.#outwaitPredecessors(signal);
   }
 
   async #awaitTopic(topic: string, cluster: Cluster, signal: AbortSignal): Promise<void> {

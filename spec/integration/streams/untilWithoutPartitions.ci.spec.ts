@@ -87,6 +87,24 @@ describe.each(GROUPS)('a loop with until, in a member of the kind %s that gets n
   });
 });
 
+// The coordinator of a mixed group answers a JoinGroup at once, without waiting for the other members.
+it('a loop with until, in a classic member, reads what a crashed member with the consumer protocol has left', async () => {
+  await using scene = await groupOf('consumer');
+  const crashed = await scene.group.joinProcess();
+  await scene.group.until('the first run', () => crashed.messages.length > 0);
+  await crashed.kill();
+  const classic = await scene.group.join({
+    properties: {
+      'group.protocol': 'classic',
+      'rebalance.protocol': 'eager',
+      'session.timeout.ms': 6000,
+      'heartbeat.interval.ms': 100,
+    },
+    consume: false,
+  });
+  expect(await readAll(classic)).toEqual(VALUES);
+});
+
 it('a loop with until ends if its topic filter matches nothing', async () => {
   await using scene = await groupOf('coordinator');
   const member = await scene.group.join({ filter: { whitelist: 'other.*' }, consume: false });

@@ -258,6 +258,8 @@ export class ClassicDriver extends CoordinatorDriver {
     return handover.assign({
       partitions,
       tokens: assigned.tokens,
+      // The coordinator of a converted group answers a JoinGroup at once.
+      hasOutwaitedCrashes: !assigned.isConverted,
       store: this.#ownStore,
       cluster,
       lease: this.session.lease,

@@ -1,7 +1,6 @@
 /** The rules for loops with the option `until`. */
 import {
   brokerHidesTopic,
-  classicJoinDoesNotWaitInMixedGroup,
   isolatedBrokerReportsOldEnd,
   outageHidesMissingTopic,
   realServerSlackMs,
@@ -96,7 +95,6 @@ export function* untilWaitsForCrashedOwner(
       .of(member, 'assigned')
       .some((one) => one.atMs <= atMs && one.partitions.length > 0);
     if (!readsTopic || hasHadPartitions || !hasEndedByItself(history, loop)) continue;
-    if (classicJoinDoesNotWaitInMixedGroup(history, loop)) continue;
     yield {
       rule,
       atMs,

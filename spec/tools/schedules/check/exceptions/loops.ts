@@ -144,21 +144,3 @@ export const outageHidesMissingTopic = exception(
   (history, { member, sinceMs, atMs }: EntryOf<'end reached'>) =>
     hadFaultOrStall(history, member, { fromMs: sinceMs, toMs: atMs }, 'kafka'),
 );
-
-/**
- * Allows a member with `group.protocol=classic` to end a loop with `until` while a crashed owner still has its session,
- * if the group has members with Kafka 4's protocol. Such a member relies on its join to wait for crashed members, but
- * the coordinator of a mixed group responds at once.
- * See docs/reference/offsets.md#read-to-the-end-and-stop.
- */
-export const classicJoinDoesNotWaitInMixedGroup = exception(
-  (history, { member, atMs }: EntryOf<'end reached'>) =>
-    history.rules.membership === 'coordinator' &&
-    history.of(member, 'heartbeat').length === 0 &&
-    history
-      .of(member, 'join request')
-      .some(
-        (join) =>
-          join.atMs <= atMs && history.all('heartbeat').some((one) => one.epoch > 0 && one.atMs < join.atMs),
-      ),
-);
