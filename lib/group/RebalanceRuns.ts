@@ -124,7 +124,7 @@ export class RebalanceRuns {
   /**
    * Queues a rebalance, and waits for its result. Only attempts that start after this call count. Resolves with null
    * when an attempt succeeds or the member closes. Resolves with the last error after `rebalance.max.retries` failed
-   * attempts.
+   * attempts (see `#afterFailure` for the exception).
    *
    * @param isEnough - called after each failed attempt. If it returns true, the wait ends early.
    */
@@ -263,16 +263,12 @@ export class RebalanceRuns {
         this.#callWait?.attemptFailed(error);
         failingSinceMs ??= performance.now();
         await this.#afterFailure(attempt, error, performance.now() - failingSinceMs);
-        for (const request of this.#served) {
-          if (++request.failures >= config['rebalance.max.retries'] || request.isEnough())
-            request.resolve(error);
-        }
         await this.#retryNow.wait(this.context.signal, await pauseFor(retryInMs));
       }
     }
   }
 
-  /** Logs a failed attempt, and ends the wait of `join` if that has lasted long enough. */
+  /** Logs a failed attempt, and ends the waits of `join` and `request` that have lasted long enough. */
   async #afterFailure(attempt: number, error: ConnectorError, failingMs: number): Promise<void> {
     const { config, logger } = this.context;
     const hasRetried = attempt >= config['rebalance.max.retries'];
@@ -288,6 +284,10 @@ export class RebalanceRuns {
       !config.given.has('rebalance.max.retries') &&
       !this.#options.hasPartitions();
     if (hasRetried && !awaitsDrain) this.#joined();
+    for (const request of this.#served) {
+      const isExhausted = ++request.failures >= config['rebalance.max.retries'] && !awaitsDrain;
+      if (isExhausted || request.isEnough()) request.resolve(error);
+    }
   }
 
   /**

@@ -14,6 +14,7 @@ import { LONG_TIMEOUT } from '../../support/zkconsumer';
 /** The default number of attempts, after which `createMessageStreams` normally resolves. */
 const MAX_RETRIES = 4;
 const QUICK_RETRIES = { 'rebalance.backoff.ms': 50 };
+const LONG_DRAIN = { 'rebalance.drain.timeout.ms': 200_000 };
 
 function failuresOf(member: LocalMember): number {
   return member.eventsOf('rebalance:failed').length;
@@ -116,8 +117,6 @@ describe('a member of a ZooKeeper group with default settings', () => {
 });
 
 describe('createMessageStreams', () => {
-  const LONG_DRAIN = { 'rebalance.drain.timeout.ms': 200_000 };
-
   it.concurrent.each(['eager', 'cooperative'] as const)(
     'with rebalance.protocol=%s waits beyond the default number of attempts while the owner drains',
     async (protocol) => {
@@ -199,4 +198,24 @@ describe('createMessageStreams', () => {
     expect(member.owned).toEqual([]);
     expect(member.logged.warnings).toContainEqual(expect.stringContaining('the rebalance keeps failing'));
   });
+});
+
+// With auto.offset.reset=latest, a message that is written after the call has resolved would otherwise be skipped.
+it('addMessageStreams waits beyond the default number of attempts while an owner drains', async () => {
+  await using cluster = await startCluster();
+  await using group = await TestGroup.on(cluster, { partitions: 1 });
+  await group.createTopics({ first: 1, added: 1 });
+  cluster.produce(group.topic, ['slow']);
+  const properties = { ...QUICK_RETRIES, ...LONG_DRAIN };
+  const member = await group.join({ name: 'a', topics: { first: 1 }, properties });
+  const hanging = await hangInFirstMessage(await joinWithDefaults(group, 'b', { properties: LONG_DRAIN }));
+  const failuresBefore = failuresOf(member);
+
+  const ownedAtEnd = member.connector
+    .addMessageStreams({ [group.topic]: 1, added: 1 })
+    .then(() => member.owned);
+  await group.until('more attempts', () => failuresOf(member) > failuresBefore + MAX_RETRIES + 1);
+  await hanging[Symbol.asyncDispose]();
+
+  expect(await ownedAtEnd).toContain('added/0');
 });
