@@ -54,7 +54,7 @@ export class LeftMessages {
   #describe(how: 'left' | 'left twice', partition: PartitionTopicInfo, offset: number): string {
     return (
       `a loop over the stream of ${this.#settings.threadId} was ${how} at offset ${offset} of ${keyOf(partition)}, so the next loop ` +
-      `gets that message again. If the message was done, end the loop only by aborting its signal, with no break, return or throw`
+      `gets that message again. If the message was done, end the loop by aborting its signal instead of break or return`
     );
   }
 }
