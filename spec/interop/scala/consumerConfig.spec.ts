@@ -93,7 +93,8 @@ describe('ConsumerConfig', () => {
     async function unknownDifferences(inputs: readonly Properties[]): Promise<object[]> {
       const unknown: object[] = [];
       for (const given of inputs) {
-        const file = fileOf(given);
+        // The default of this setting differs. As a known difference of every input, it would hide all others.
+        const file = fileOf({ 'auto.offset.reset': 'largest', ...given });
         const ours = ourResponse(file);
         counts.inputs += 1;
         const difference = differenceOf(ours, await oracle.config(file));
@@ -111,7 +112,15 @@ describe('ConsumerConfig', () => {
       return unknown;
     }
 
-    it('has the same properties and defaults as ours', async () => {
+    it('starts at the end by default, where ours reads the backlog', async () => {
+      const file = fileOf(REQUIRED);
+      expect(differenceOf(ourResponse(file), await oracle.config(file))).toEqual({
+        kind: 'another value',
+        text: 'autoOffsetReset: ours smallest, theirs largest',
+      });
+    });
+
+    it('otherwise has the same properties and defaults as ours', async () => {
       expect(await unknownDifferences([REQUIRED])).toEqual([]);
       const values = await oracle.config(fileOf(REQUIRED));
       const missing = Object.values(CONFIG_GETTERS).filter(
