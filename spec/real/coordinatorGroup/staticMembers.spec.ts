@@ -81,12 +81,15 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
     await using group = await TestGroup.on(cluster, LOADED);
     let isStuck = true;
     const handle = (): Promise<boolean> => group.until('the end of the pause', () => !isStuck);
-    const member = await group.join({ name: 'returning', properties: SHORT_JOIN_TIMEOUT, handle });
+    const properties = { ...SHORT_JOIN_TIMEOUT, ...STATIC };
+    const member = await group.join({ name: 'returning', properties, handle });
     await group.until('the release of the partitions', () => member.owned.length === 0);
     const joins = tap.requests('JoinGroup', 'returning').length;
     const late = tap.delay('JoinGroup', 'returning');
     isStuck = false;
     await late.sent;
+    // On an open connection, the member would repeat its join only when its session, and so its id, has expired.
+    tap.proxy.cut();
     await group.settle(member);
     await late.deliver();
     await group.until('the next join', () => tap.requests('JoinGroup', 'returning').length > joins + 2);
