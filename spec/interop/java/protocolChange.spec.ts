@@ -3,7 +3,13 @@ import { cluster, LATEST, useBrokers } from '../../real/support/coordinators';
 import { joinJava } from '../../support/clients/joinJava';
 import { LOADED } from '../../support/group/loadedGroup';
 import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
-import { CONSUMER, CONSUMER_RELEASES, fallbacksIn, protocolOf } from '../support/consumerProtocol';
+import {
+  CONSUMER,
+  CONSUMER_RELEASES,
+  fallbacksIn,
+  protocolOf,
+  untilStable,
+} from '../support/consumerProtocol';
 import { java, ours, type Join, type StickyAssignor } from '../support/stickyClients';
 
 /** An instance of an application, before and after the change. */
@@ -51,6 +57,8 @@ describe.each(CONSUMER_RELEASES)('a rolling change of the group protocol on Kafk
       await group.leave(one.member);
       one.member = await one.instance[protocol](group, `${one.name}-${group.members.length}`);
       await group.settle();
+      // A classic member that is still in an older epoch would lose its partitions when the group converts back.
+      await untilStable(group);
       return protocolOf(group);
     };
     expect(await protocolOf(group)).toBe('classic');

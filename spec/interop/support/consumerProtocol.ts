@@ -15,6 +15,12 @@ export async function protocolOf({ bootstrapServers, name }: TestGroup): Promise
   return (await admin.describeGroup(name)).protocol;
 }
 
+/** Waits until the coordinator counts the rebalance as finished, even for members whose partitions have not changed. */
+export async function untilStable(group: TestGroup): Promise<void> {
+  const admin = new GroupAdmin({ 'bootstrap.servers': group.bootstrapServers }, LONG_TIMEOUT);
+  await group.until('a stable group', async () => (await admin.describeGroup(group.name)).state === 'Stable');
+}
+
 /** The warnings of our members that use `classic` against their setting. Their group would work all the same. */
 export function fallbacksIn({ members }: TestGroup): string[] {
   return members
