@@ -4,13 +4,9 @@ import { FLAWLESS, TestGroup } from '../../support/group/TestGroup';
 import { cluster, tap, useTappedBroker } from '../support/coordinators';
 
 const STATIC = { 'group.instance.id': 'one', 'session.timeout.ms': 120_000 };
+const SHORT_POLL_INTERVAL = { ...STATIC, 'max.poll.interval.ms': 3_000, 'rebalance.drain.timeout.ms': 50 };
 /** A join is given up five seconds after the rebalance timeout, which outlasts the session. */
-const SHORT_JOIN_TIMEOUT = {
-  ...STATIC,
-  'session.timeout.ms': 10_000,
-  'max.poll.interval.ms': 3_000,
-  'rebalance.drain.timeout.ms': 50,
-};
+const SHORT_JOIN_TIMEOUT = { ...SHORT_POLL_INTERVAL, 'session.timeout.ms': 10_000 };
 
 // Brokers before 3.2 do not tell a leader that has restarted that it still leads.
 describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s', (kafka) => {
@@ -81,8 +77,7 @@ describe.each(['2.8.2', '3.9.1', '4.0.0', '4.4.0'])('a static member on Kafka %s
     await using group = await TestGroup.on(cluster, LOADED);
     let isStuck = true;
     const handle = (): Promise<boolean> => group.until('the end of the pause', () => !isStuck);
-    const properties = { ...SHORT_JOIN_TIMEOUT, ...STATIC };
-    const member = await group.join({ name: 'returning', properties, handle });
+    const member = await group.join({ name: 'returning', properties: SHORT_POLL_INTERVAL, handle });
     await group.until('the release of the partitions', () => member.owned.length === 0);
     const joins = tap.requests('JoinGroup', 'returning').length;
     const late = tap.delay('JoinGroup', 'returning');
