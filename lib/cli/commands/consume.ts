@@ -77,6 +77,9 @@ export const consume: Command = {
       terminal.endProgress();
       await Promise.all([...streams.values()].flat().map(print));
     } catch (error) {
+      // If a shutdown has left a loop unfinished, report what caused the shutdown.
+      failed.signal.throwIfAborted();
+      if (errorCode(error) === 'CONNECTOR_CLOSED') signal.throwIfAborted();
       // EPIPE is not a failure: the reader of our output has closed the pipe, as `head` does.
       if (errorCode(error) !== 'EPIPE') throw error;
     } finally {
