@@ -77,14 +77,14 @@ export class StreamFactory {
   }
 
   /**
-   * Validates the stream options, and returns them with wrapped decoders. A wrapper logs a warning if a decoder that
+   * Validates the stream options, and returns them with wrapped decoders. A wrapper throws if a decoder that
    * should be synchronous returns a promise.
    */
   #checked<K, V>(options: StreamOptions<K, V>): StreamOptions<K, V> {
     const { logger } = this.#context;
     assertStreamOptions(options);
     warnOfUndefinedDecoders(options, logger);
-    return withPromiseGuards(options, logger);
+    return withPromiseGuards(options);
   }
 
   #build<K, V>(topic: string | null, count: number, options: StreamOptions<K, V>): MessageStream<K, V>[] {

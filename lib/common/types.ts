@@ -82,7 +82,7 @@ export interface DecodedField extends TopicPartition {
 
 /**
  * A function that decodes the bytes of a key or value. It is not called for a null key or value. If it throws, the loop
- * over the stream rejects with DECODE_FAILED.
+ * over the stream rejects with DECODE_FAILED. It must not return a promise: see `decoders.awaited`.
  */
 export type Decoder<T> = (bytes: Buffer, at: DecodedField) => T;
 

@@ -1,7 +1,6 @@
 import { Registry } from 'prom-client';
 
 import { registerMetrics, ZookeeperConsumerConnector } from '../../lib';
-import { silentLogger } from '../../lib/common/logger';
 import type { Decoder } from '../../lib/common/types';
 import type * as Metrics from '../../lib/registerMetrics';
 import type * as OAuth from '../../lib/security/sasl/oauthBearer';
@@ -72,7 +71,7 @@ describe('the decoders of another copy', () => {
       decoders.borrowing(String),
     ];
     for (const valueDecoder of builtIn)
-      expect(withPromiseGuards({ valueDecoder }, silentLogger).valueDecoder).toBe(valueDecoder);
+      expect(withPromiseGuards({ valueDecoder }).valueDecoder).toBe(valueDecoder);
   });
 
   it('include a `view` that `forEachInThread` accepts', async () => {

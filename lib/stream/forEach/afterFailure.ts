@@ -2,7 +2,7 @@ import { MAX_INT } from '../../common/delay';
 import { errorText, shortened } from '../../common/errorText';
 import { shownValue } from '../../common/shownValue';
 import { wrongArguments } from '../../common/wrongArguments';
-import { catchIfPromise, isWrongDecoder } from '../decoders';
+import { catchIfPromise, isWrongDecoder, mayBeOutage } from '../decoders';
 
 export interface FailedAttempt {
   readonly error: unknown;
@@ -44,8 +44,9 @@ export function afterFailure(
   const lastResort = onFailure === undefined ? 'reject' : 'giveUp';
   if (isCancelled) return { action: 'ignore' };
   if (failedCount === 0) return { action: onFailure === undefined && retries === 0 ? 'reject' : 'warn' };
-  // A decoder is not retried. One that is set up wrongly would send every message to `onFailure`.
-  if (thrownBy === 'decoder') return { action: isWrongDecoder(error) ? 'reject' : lastResort };
+  // A plain decoder is not retried. One that is set up wrongly would send every message to `onFailure`.
+  if (thrownBy === 'decoder' && !mayBeOutage(error))
+    return { action: isWrongDecoder(error) ? 'reject' : lastResort };
   const ms = attempt > retries ? null : retryDelayMs(error, attempt);
   return ms === null ? { action: lastResort } : { action: 'retry', delayMs: checkedDelay(ms, error) };
 }

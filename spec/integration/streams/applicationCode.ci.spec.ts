@@ -195,26 +195,23 @@ describe.each(['zookeeper', 'coordinator'] as const)('in a %s group', (membershi
   );
 });
 
-it('a decoder that returns a promise gets one warning, and its rejection is handled', async () => {
+it('a decoder that returns a promise is refused, and its rejection is handled', async () => {
   await using group = await groupWith('coordinator');
-  const promises: jest.SpyInstance[] = [];
-  const valueDecoder = (): Buffer => {
-    const rejected = Promise.reject(new Error('broken'));
-    promises.push(jest.spyOn(rejected, 'catch'));
-    return rejected as unknown as Buffer;
-  };
+  const rejected = Promise.reject(new Error('broken'));
+  rejected.catch(() => undefined);
+  const caught = jest.spyOn(rejected, 'catch');
+  const valueDecoder = (): Buffer => rejected as never;
   const member = await group.join({ consume: false, streams: { valueDecoder } });
-  const failed: number[] = [];
-  await member.stream().forEach(({ offset, value }) => (offset === 7 ? value : undefined), {
-    until: 'end',
-    onFailure: ({ offset }) => failed.push(offset),
+  const called = jest.fn();
+  await expect(
+    member.stream().forEach(called, { until: 'end', retries: 3, onFailure: called }),
+  ).rejects.toMatchObject({
+    code: 'CONFIG_INVALID',
+    message: expect.stringContaining(
+      'value decoder returns a promise; wrap it in decoders.awaited',
+    ) as string,
   });
-  expect(promises.map(({ mock }) => mock.calls.length)).toEqual(range(0, 100).map(() => 1));
-  expect(failed).toEqual([7]);
-  expect(loggedBy(member)).toEqual([
-    expect.stringContaining('value decoder returns a promise'),
-    'processing failed for the message at offset 7 of t/0, so it goes to onFailure',
-  ]);
+  expect([called.mock.calls, caught.mock.calls.length]).toEqual([[], 1]);
 });
 
 it('the rejection of an asynchronous check of decoders.json is handled', () => {

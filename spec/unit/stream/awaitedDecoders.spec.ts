@@ -60,9 +60,10 @@ describe.each(Object.entries(LOOPS))('%s with an awaited decoder', (_, run) => {
     feed(a, 4);
     expect(await loop).toMatchObject({
       code: 'DECODE_FAILED',
-      context: { offset: 2, nextOffset: 3 },
+      context: { offset: 2 },
       cause: { message: 'unknown schema' },
     });
+    expect(await loop).not.toHaveProperty('context.nextOffset');
     expect([seen, a.reader.processedOffset]).toEqual([['decoded 0', 'decoded 1'], 2]);
   });
 
@@ -139,12 +140,50 @@ describe('decoders.awaited', () => {
     const { stream, a } = recordingParts({ valueDecoder: slowDecoder(() => 0, 1) });
     const seen: string[] = [];
     void stream.forEachBatch((batch) => seen.push(nameOf(batch)), {
-      retries: 3,
-      onFailure: ({ messages }) => seen.push(`failed ${String(messages.map(({ value }) => value))}`),
+      retries: 2,
+      retryDelayMs: () => 10,
+      onFailure: ({ messages }, _, { attempt }) =>
+        seen.push(`failed ${String(messages.map(({ value }) => value))} in attempt ${attempt}`),
     });
     feed(a, 4);
+    for (let steps = 0; steps < 3; steps += 1) await pass(10);
+    expect([seen, a.reader.processedOffset]).toEqual([['0@0', 'failed 1 in attempt 3', '0@2,3'], 4]);
+  });
+
+  it.each(['forEach', 'forEachBatch'])('is retried by %s until its outage is over', async (method) => {
+    let isDown = true;
+    const { stream, a } = recordingParts({
+      valueDecoder: decoders.awaited((bytes) => (isDown ? Promise.reject(new Error('down')) : bytes)),
+    });
+    const seen: number[] = [];
+    const see = ({ offset }: Message): number => seen.push(offset);
+    const options = { retries: Infinity, retryDelayMs: jest.fn(() => 500), onFailure: jest.fn() };
+    if (method === 'forEach') void stream.forEach(see, options);
+    else void stream.forEachBatch(({ messages }) => messages.forEach(see), options);
+    feed(a, 3);
+    for (let steps = 0; steps < 4; steps += 1) await pass(500);
+    expect([seen, a.reader.processedOffset]).toEqual([[], 0]);
+    isDown = false;
+    await pass(500);
+    expect([seen, a.reader.processedOffset, options.onFailure.mock.calls]).toEqual([[0, 1, 2], 3, []]);
+    expect(options.retryDelayMs).toHaveBeenLastCalledWith(
+      expect.objectContaining({ code: 'DECODE_FAILED', cause: new Error('down') }),
+      5,
+    );
+  });
+
+  it('does not make forEach retry a plain decoder of the same stream', async () => {
+    const { stream, a } = recordingParts({
+      keyDecoder: slowDecoder(() => 0),
+      valueDecoder: () => JSON.parse('{') as never,
+    });
+    const onFailure = jest.fn();
+    void stream.forEach(() => undefined, { retries: 3, onFailure });
+    feedKeys(a, 'x');
     await pass();
-    expect([seen, a.reader.processedOffset]).toEqual([['0@0', 'failed 1', '0@2,3'], 4]);
+    expect(onFailure.mock.calls).toMatchObject([
+      [{ offset: 0 }, { context: { nextOffset: 1 } }, { attempt: 1 }],
+    ]);
   });
 
   it('finishes a message before a release if a later message has already been processed', async () => {
@@ -206,17 +245,16 @@ describe('decoders.awaited', () => {
     expect([calls.slice(3), a.reader.processedOffset]).toEqual([['1, attempt 2'], 2]);
   });
 
-  it('decodes keys, and does not await the result of a plain value decoder', async () => {
-    const promise = new Promise(() => undefined);
+  it('decodes keys beside a plain value decoder', async () => {
     const { stream, a } = recordingParts({
       keyDecoder: slowDecoder(() => 0),
-      valueDecoder: () => promise as never,
+      valueDecoder: () => Buffer.from('plain'),
     });
     feedKeys(a, 'x');
     feed(a, 1);
     const { messages } = (await stream.batches({ minMessages: 2 }).next()).value as { messages: Message[] };
     expect(messages.map(({ key }) => key?.toString())).toEqual(['decoded x', undefined]);
-    expect(messages[0]?.value).toBe(promise);
+    expect(messages[0]?.value).toEqual(Buffer.from('plain'));
   });
 
   it('takes only a function', () => {

@@ -1,6 +1,6 @@
 import type { Decoder, Message } from '../../../lib/common/types';
 import { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
-import { decoders, MessageDecoder } from '../../../lib/stream/decoders';
+import { decoders, MessageDecoder, withPromiseGuards } from '../../../lib/stream/decoders';
 import { encodeBatch } from '../../support/records/encodeBatch';
 
 const AT = { topic: 'orders', partition: 0, offset: 7, field: 'value' } as const;
@@ -155,6 +155,22 @@ describe('decoders.borrowing', () => {
     expect(() => decoders.borrowing(async () => await Promise.resolve(1))).toThrow('use decoders.awaited');
     expect(() => decoders.borrowing(decoders.awaited(String) as never)).toThrow('use decoders.awaited');
     expect(() => decoders.borrowing('utf8' as never)).toThrow('takes a function');
+  });
+});
+
+describe('a plain decoder', () => {
+  const read = (result: unknown): unknown =>
+    (withPromiseGuards({ valueDecoder: () => result }).valueDecoder as Decoder<unknown>)(Buffer.of(), AT);
+
+  it("is refused if it returns a promise, also a library's, whose work is not started", () => {
+    const then = jest.fn();
+    for (const promise of [Promise.resolve(1), { then }])
+      expect(() => read(promise)).toThrow('the value decoder returns a promise');
+    expect(then).not.toHaveBeenCalled();
+  });
+
+  it('may return data with a field named then', () => {
+    expect(read({ then: 'later' })).toEqual({ then: 'later' });
   });
 });
 
