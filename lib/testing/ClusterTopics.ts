@@ -3,6 +3,7 @@ import type { EmbeddedTopicOptions, ResolvedClusterOptions } from './EmbeddedClu
 import type { TopicState } from './kafka/cluster/KafkaState';
 import { checkedMessages, type EmbeddedMessage, type ProduceOptions } from './produceArguments';
 import { type EmbeddedMessagePlace, partitionOf, produceInto } from './produceInto';
+import { type StoredMessage, storedMessages } from './storedMessages';
 import { assignmentOf, assignRoundRobin, MAX_PARTITIONS, validateTopic } from './topicArguments';
 import { ArgumentProblems } from './util/ArgumentProblems';
 
@@ -104,6 +105,11 @@ export class ClusterTopics {
   ): EmbeddedMessagePlace[] {
     const checked = checkedMessages(topic, messages, options, this.#options.kafka);
     return produceInto(this.#topic(topic), checked, options.compression);
+  }
+
+  messages(topic: string): StoredMessage[] {
+    new ArgumentProblems('messages').text('topic', topic).throwIfAny();
+    return this.#topic(topic).partitions.flatMap(storedMessages);
   }
 
   deleteRecords(topic: string, partition: number, beforeOffset: number): void {

@@ -16,6 +16,7 @@ import type { RequestFailure } from './kafka/RequestFailures';
 import type { EmbeddedNetwork } from './network/EmbeddedNetwork';
 import type { EmbeddedMessage, ProduceOptions } from './produceArguments';
 import type { EmbeddedMessagePlace } from './produceInto';
+import type { StoredMessage } from './storedMessages';
 import { ArgumentProblems } from './util/ArgumentProblems';
 import type { PlannedFailure } from './util/PlannedFailures';
 import type { RecordedOperation } from './zookeeper/database/OperationLog';
@@ -170,6 +171,15 @@ export class EmbeddedCluster implements AsyncDisposable {
     options: ProduceOptions = {},
   ): EmbeddedMessagePlace[] {
     return this.#topics.produce(topic, messages, options);
+  }
+
+  /**
+   * Returns the messages that a topic holds now, ordered by partition and then by offset. It reads the logs directly, so
+   * it works even if the brokers are stopped.
+   * @throws TypeError for invalid arguments, RangeError for an unknown topic
+   */
+  messages(topic: string): StoredMessage[] {
+    return this.#topics.messages(topic);
   }
 
   /**

@@ -32,6 +32,7 @@ export type {
 } from './network/FaultRule';
 export type { EmbeddedMessage, EmbeddedMessageHeader, ProduceOptions } from './produceArguments';
 export type { EmbeddedMessagePlace } from './produceInto';
+export type { StoredHeader, StoredMessage } from './storedMessages';
 export type { PlannedFailure } from './util/PlannedFailures';
 export type { RecordedOperation, RecordedPart } from './zookeeper/database/OperationLog';
 export type { ZookeeperCode } from './zookeeper/protocol/ZookeeperError';

@@ -236,7 +236,7 @@ describe('the programs on the pages', () => {
     const file = path.join(folder, 'orders.test.mjs');
     await writeFile(file, (await blocksOf('docs/guide/testing.md')).join('\n'));
     expect(await run(process.execPath, ['--test', '--test-reporter=tap', file], folder)).toContain(
-      '# pass 2',
+      '# pass 3',
     );
   });
 });

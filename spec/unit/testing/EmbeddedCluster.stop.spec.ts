@@ -16,6 +16,7 @@ describe('an embedded cluster that was stopped', () => {
       () => cluster.describeTopic('t'),
       () => cluster.moveLeader('t', 0, 1),
       () => cluster.produce('t', ['a']),
+      () => cluster.messages('t'),
       () => cluster.deleteRecords('t', 0, 0),
       () => cluster.stopBroker(1),
       () => cluster.startBroker(1),

@@ -4,9 +4,10 @@ import { acceptOldSet, acceptSet } from './acceptSet';
 import { AppendRefusal, RequestRefusal } from './AppendRefusal';
 import { checkEntries, producedEntries } from './checkEntries';
 import { convertedSet } from './convertSet';
-import { MAGIC_AT, type MessageFormat } from './entryLayout';
+import { type LoggedMessage, MAGIC_AT, type MessageFormat } from './entryLayout';
 import { type EpochEnd, LeaderEpochs } from './LeaderEpochs';
 import { ProducerStates } from './ProducerStates';
+import { messagesOf } from './readEntry';
 import { type BatchHeader, readBatchHeader } from './recordBatch';
 import { type FoundTimestamp, StoredEntries, storedEntry } from './StoredEntries';
 
@@ -140,6 +141,13 @@ export class PartitionLog {
       if (!(error instanceof AppendRefusal)) throw error;
       return { errorCode: errorCodeOf(error.errorName), records: NOTHING, isFirstCut: false };
     }
+  }
+
+  /** Decodes all messages from the log start offset on. Their keys and values may share memory with the log. */
+  messages(): LoggedMessage[] {
+    return [...this.#entries]
+      .flatMap(({ bytes }) => messagesOf(bytes).messages)
+      .filter(({ offset }) => offset >= this.#startOffset);
   }
 
   /** Returns how many bytes `read` would read, without copying any data. */
