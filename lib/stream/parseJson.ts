@@ -1,7 +1,15 @@
-import { JSONParse } from 'json-with-bigint';
+import { isInteger, parse, type ParseOptions } from 'lossless-json';
 
 /** An integer beyond 2^53 has at least 16 digits. */
 const LONG_DIGITS = /\d{16}/;
+
+const EXACT: ParseOptions = {
+  parseNumber(text) {
+    const number = Number(text);
+    return isUnsafeNumber(number) && isInteger(text) ? BigInt(text) : number;
+  },
+  onDuplicateKey: ({ newValue }) => newValue,
+};
 
 /** Parses JSON like `JSON.parse`, but returns integers that a number may not hold exactly as bigints. */
 export function parseJson(text: string): unknown {
@@ -10,11 +18,25 @@ export function parseJson(text: string): unknown {
     throw new SyntaxError(
       'the JSON begins with a byte order mark (U+FEFF). Remove it in the producer, or in a decoder of your own',
     );
-  // JSON.parse comes first, because on Node 20 `JSONParse` accepts some invalid JSON, and is very slow to refuse other.
   const value: unknown = JSON.parse(text);
-  // `JSONParse` is eight times slower. The value is searched before the text, because that is faster, and because many
-  // strings and fractions have 16 digits too.
-  return contains(value, isUnsafeNumber) && LONG_DIGITS.test(text) ? JSONParse(text) : value;
+  // The exact parser is several times slower. The value is searched before the text, because that is faster, and because
+  // many strings and fractions have 16 digits too.
+  const mayBeRounded = contains(value, isUnsafeNumber) && LONG_DIGITS.test(text);
+  return mayBeRounded ? withBigInts(value, parse(text, null, EXACT)) : value;
+}
+
+/**
+ * Puts the bigints of `exact` into `rounded`, which was parsed from the same text. `exact` is not returned itself,
+ * because lossless-json joins each string from single characters, which V8 then keeps in 32 bytes each.
+ */
+function withBigInts(rounded: unknown, exact: unknown): unknown {
+  if (!isContainer(rounded)) return exact;
+  const [into, from] = [rounded, exact] as [Record<string, unknown>, Record<string, unknown>];
+  for (const key of Object.keys(into)) {
+    const value = into[key];
+    if (isContainer(value) || isUnsafeNumber(value)) into[key] = withBigInts(value, from[key]);
+  }
+  return rounded;
 }
 
 /** Returns true if a result of `parseJson` has a bigint at any depth. */

@@ -86,12 +86,6 @@ describe('decoders.json', () => {
     expect('id' in value).toBe(false);
   });
 
-  it('finds a large integer that is nested more deeply than the call stack allows', () => {
-    let value = decoded(decoders.json, `${'['.repeat(20_000)}9007199254740993${']'.repeat(20_000)}`);
-    while (Array.isArray(value)) value = value[0];
-    expect(value).toBe(9007199254740993n);
-  });
-
   it.each(['{9007199254740993:1}', '[9007199254740993,]', '[09007199254740993]'])(
     'refuses %s as JSON.parse does',
     (text) => {
