@@ -11,7 +11,6 @@ import { startCluster } from '../../support/cluster/startCluster';
 
 const ROOT = path.resolve(__dirname, '../../..');
 const ADDRESS = 'http://registry:8081';
-const UNANSWERED_ID = 4;
 const ID = { name: 'id', type: 'int' };
 /** The fields of each version of an order, by the path of its schema. */
 const FIELDS = new Map([
@@ -20,9 +19,17 @@ const FIELDS = new Map([
   ['/schemas/ids/2', [ID, { name: 'item', type: 'string' }]],
 ]);
 
+/** The client makes this many requests before it rejects. */
+const TRIES = 4;
+
+/** Starts a registry that leaves the first requests for schema 2 unanswered, and then refuses one as a proxy would. */
 async function startRegistry(): Promise<Server> {
+  let requests = 0;
   const server = createServer(({ url = '' }, response) => {
-    if (url.startsWith(`/schemas/ids/${UNANSWERED_ID}`)) return;
+    if (url.startsWith('/schemas/ids/2') && ++requests <= TRIES + 1) {
+      if (requests > TRIES) response.writeHead(403, { 'content-type': 'text/html' }).end('Forbidden');
+      return;
+    }
     const fields = FIELDS.get(url.replace(/\?.*/, ''));
     const body =
       fields === undefined
@@ -41,7 +48,7 @@ function order(schemaId: number, id: number, item?: string): Buffer {
   return Buffer.of(0, 0, 0, 0, schemaId, 2 * id, ...text);
 }
 
-/** The page's recipe, between the connector that it needs and a loop that prints what it decodes. */
+/** The page's recipe, with the connector and the functions that it needs. It prints what it decodes. */
 function programOf(recipe: string, { zookeeperConnect }: EmbeddedCluster): string {
   return `
     import lib from './lib/index.ts';
@@ -51,22 +58,23 @@ function programOf(recipe: string, { zookeeperConnect }: EmbeddedCluster): strin
       'group.id': 'g',
       'auto.offset.reset': 'smallest',
     });
-    ${recipe}
     const seen = [];
-    await streams.get('orders')[0].forEach(({ value }) => seen.push(value), {
-      until: 'end',
-      onFailure: ({ offset }, { code, cause }) => seen.push({ offset, code, status: cause.status ?? cause.message }),
-    });
-    await connector.shutdown();
+    const handle = ({ offset, value }) => {
+      seen.push(value);
+      if (offset === 6) void connector.shutdown();
+    };
+    const onFailure = ({ offset }, { code, cause }) => seen.push({ offset, code, status: cause.status ?? cause.message });
+    ${recipe}
     console.log(JSON.stringify(seen));`;
 }
 
-it("the recipe for a schema registry reads Avro with Confluent's client, and gives up on a request that hangs", async () => {
+it("the recipe for a schema registry reads Avro with Confluent's client, outlasts an outage, and passes bad bytes", async () => {
   const page = readFileSync(path.join(ROOT, 'docs/reference/decoding.md'), 'utf8');
   const blocks = Array.from(page.matchAll(/^```js\n(.*?)^```$/gms), ([, code = '']) => code);
-  const recipe = blocks.find((code) => code.includes(ADDRESS)) ?? '';
+  const at = blocks.findIndex((code) => code.includes(ADDRESS));
+  const recipe = blocks.slice(at, at + 2).join('');
   await using cluster = await startCluster({ topics: { orders: 1 } });
-  const values = [order(1, 7), order(2, 8, 'tea'), order(3, 9), null, order(UNANSWERED_ID, 9), order(1, 10)];
+  const values = [order(1, 7), order(2, 8, 'tea'), order(3, 9), null, Buffer.from('no Avro'), order(1, 10)];
   cluster.produce(
     'orders',
     values.map((value) => ({ value })),
@@ -90,7 +98,7 @@ it("the recipe for a schema registry reads Avro with Confluent's client, and giv
       { id: 8, item: 'tea' },
       { offset: 2, code: 'DECODE_FAILED', status: 404 },
       null,
-      { offset: 4, code: 'DECODE_FAILED', status: expect.stringContaining('timeout') as unknown },
+      { offset: 4, code: 'DECODE_FAILED', status: expect.stringContaining('magic byte') as unknown },
       { id: 10 },
       { id: 11 },
     ]);
