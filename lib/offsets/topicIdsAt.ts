@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events';
+
 import type { Cluster } from '../cluster/Cluster';
 import { NotKnownYet } from './OffsetStore';
 
@@ -23,6 +25,7 @@ export function topicIdsAt(cluster: Cluster): BrokerTopicIds {
       return identity.isConfirmed ? cached(topic) : null;
     },
     confirmed: async (topic, signal) => {
+      setMaxListeners(Infinity, signal); // Each topic adds a listener, which is not a leak.
       await cluster.refresh([{ name: topic, state: 'assumed' }], { signal, thorough: true });
       if (metadata.topic(topic).identity.isConfirmed) return cached(topic);
       return new NotKnownYet(

@@ -1,10 +1,9 @@
-import { setImmediate as turn } from 'node:timers/promises';
-
 import { ZookeeperConsumerConnector, type ConnectorConfig, type Logger } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
 import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { waitFor } from '../../support/waitFor';
+import { warningsDuring } from '../../support/warningsDuring';
 
 function configOf(zookeeperConnect: string, more: Partial<ConnectorConfig> = {}): ConnectorConfig {
   return { 'zookeeper.connect': zookeeperConnect, 'group.id': 'g', ...more };
@@ -110,17 +109,13 @@ describe('without a logger', () => {
 });
 
 it('many connectors can share one AbortSignal', async () => {
-  const warnings: Error[] = [];
-  const onWarning = (warning: Error): void => void warnings.push(warning);
-  process.on('warning', onWarning);
   const ending = new AbortController();
   const options = { logger: null, signal: ending.signal };
-  const connectors = Array.from(
-    { length: 20 },
-    () => new ZookeeperConsumerConnector(configOf('127.0.0.1:1'), options),
-  );
-  await turn(); // warnings are emitted later
-  process.off('warning', onWarning);
+  const connectors: ZookeeperConsumerConnector[] = [];
+  const warnings = await warningsDuring(() => {
+    while (connectors.length < 20)
+      connectors.push(new ZookeeperConsumerConnector(configOf('127.0.0.1:1'), options));
+  });
   expect(warnings).toEqual([]);
   ending.abort();
   await Promise.all(connectors.map(({ closed }) => closed));

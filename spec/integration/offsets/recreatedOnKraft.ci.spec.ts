@@ -1,3 +1,4 @@
+import { Whitelist, ZookeeperConsumerConnector } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
 import { silentLogger } from '../../../lib/common/logger';
 import type { EmbeddedCluster } from '../../../lib/testing';
@@ -5,6 +6,7 @@ import { startCluster } from '../../support/cluster/startCluster';
 import { SETTINGS } from '../../support/group/everyKind';
 import { MigratingGroup } from '../../support/group/MigratingGroup';
 import type { JoinOptions } from '../../support/group/TestGroup';
+import { warningsDuring } from '../../support/warningsDuring';
 import { containing, LONG_TIMEOUT } from '../../support/zkconsumer';
 import { KraftTopic } from '../support/KraftTopic';
 
@@ -54,6 +56,35 @@ describe('a topic that is recreated on KRaft brokers while its ZooKeeper group i
     expect(await topic.readBy(member)).toEqual(['a', 'b', 'c']);
     expect(member.eventsOf('topic:recreated')).toEqual([{ topic: group.topic }]);
   });
+});
+
+it('many recreated topics cause no warning about leaked listeners', async () => {
+  const topics = Array.from({ length: 15 }, (_, n) => `${group.topic}-${n}`);
+  const read = async (): Promise<void> => {
+    for (const name of topics) {
+      cluster.createTopic(name);
+      cluster.produce(name, ['a']);
+    }
+    const connector = new ZookeeperConsumerConnector(
+      {
+        'zookeeper.connect': cluster.zookeeperConnect,
+        'bootstrap.servers': cluster.bootstrapServers,
+        'group.id': 'many',
+      },
+      { logger: silentLogger },
+    );
+    const seen: string[] = [];
+    try {
+      const [stream] = await connector.createMessageStreamsByFilter(new Whitelist(`${group.topic}-.*`), 1);
+      await stream?.forEach((message) => seen.push(message.topic), { until: 'end' });
+    } finally {
+      await connector.shutdown();
+    }
+    expect(seen.sort()).toEqual([...topics].sort());
+  };
+  await read();
+  for (const name of topics) cluster.deleteTopic(name);
+  expect(await warningsDuring(read)).toEqual([]);
 });
 
 describe('the admin tools, after such a recreation,', () => {
