@@ -170,8 +170,8 @@ export interface FetchedPartition {
   /** The partition's high watermark. It is -1 if the partition has an error, and Infinity if it exceeds 2^53. */
   readonly highWatermark: number;
   /**
-   * The first offset of the oldest open transaction, or the high watermark if no transaction is open. Before Fetch v4,
-   * it is always the high watermark.
+   * The first offset of the oldest open transaction, or the high watermark if no transaction is open. It is also the high
+   * watermark before Fetch v4, and on Kafka 2.0.0, which always sends -1 (KAFKA-7535).
    */
   readonly lastStableOffset: number;
   /** The aborted transactions that overlap `records`, in any order. Brokers list them only for `read_committed`. */
@@ -287,7 +287,8 @@ function readPartition(reader: ByteReader, topic: string): FetchedPartition {
   const partition = reader.int32();
   const errorCode = reader.int16();
   const highWatermark = reader.int64();
-  const lastStableOffset = version >= 4 ? reader.int64() : highWatermark;
+  const statedOffset = version >= 4 ? reader.int64() : -1;
+  const lastStableOffset = statedOffset < 0 ? highWatermark : statedOffset;
   if (version >= 5) reader.int64(); // Skip the log start offset.
   const aborted =
     version >= 4 ? reader.nullableArray(abortedTransaction.minBytes(reader), readAborted) : null;

@@ -132,7 +132,8 @@ function fetchResultOf({ throttleTimeMs = 0, errorCode = 0, sessionId = 0, respo
         partition: partitionIndex,
         errorCode,
         highWatermark,
-        lastStableOffset: newer['lastStableOffset'] ?? highWatermark,
+        lastStableOffset:
+          Number(newer['lastStableOffset'] ?? -1) < 0 ? highWatermark : (newer['lastStableOffset'] ?? null),
         abortedTransactions: listOf(newer['abortedTransactions']).map((one) => ({
           ...one,
           producerId: Number(one['producerId']),

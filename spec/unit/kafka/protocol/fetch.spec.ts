@@ -122,6 +122,15 @@ describe('the response to a fetch', () => {
     expect(result.partitions[0]?.records.buffer).toBe(bytes.buffer);
   });
 
+  it.each([
+    [-1, 90],
+    [0, 0],
+  ])('with the last stable offset %d is stable up to offset %d', (lastStableOffset, expected) => {
+    const { partitions } = resultOf(request, 8, response(8, { lastStableOffset }));
+
+    expect(partitions[0]?.lastStableOffset).toBe(expected);
+  });
+
   it.each(VERSIONS)('is refused in version %d if it is truncated at any byte', (version) => {
     const bytes = response(version);
     for (let length = 0; length < bytes.length; length++) {
