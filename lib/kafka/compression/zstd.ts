@@ -28,6 +28,8 @@ const LIBRARY_BELOW_BYTES = 32 * 1024;
 
 /** libzstd's result if the output does not fit (ZSTD_error_dstSize_tooSmall). */
 const OUTPUT_TOO_SMALL = -70;
+/** libzstd's result if it cannot allocate its context (ZSTD_error_memory_allocation). */
+const NO_MEMORY = -64;
 
 const inNode = native === undefined ? null : zstdNative(native);
 
@@ -49,7 +51,7 @@ export function zstd(compressed: Buffer, maxBytes: number, allocate?: Allocate):
 function decodeInLibrary(compressed: Buffer, frames: readonly ZstdFrame[], maxBytes: number): Buffer {
   const boundBytes = boundOf(frames, maxBytes);
   const output = zstdLibrary.decodeAnySize(compressed, boundBytes, 0);
-  if (output === null) {
+  if (output === null || output === NO_MEMORY) {
     throw new NoDecoderError(
       'zstd needs WebAssembly in this version of Node, and WebAssembly is turned off (as by --jitless) or cannot get ' +
         'memory (as under ulimit -v); use Node 22.15 or later',

@@ -1,4 +1,7 @@
+import * as zlib from 'node:zlib';
+
 import { silentLogger } from '../../../../lib/common/logger';
+import { NoDecoderError } from '../../../../lib/kafka/compression/damage';
 import { Library, unbundledRequire } from '../../../../lib/kafka/compression/Library';
 import { lz4Library } from '../../../../lib/kafka/compression/lz4Library';
 import { logSlowPaths } from '../../../../lib/kafka/compression/slowPaths';
@@ -71,6 +74,20 @@ describe.each(NAMES)('the library for %s', (codec) => {
     expect(inflate(codec, set, { maxBytes: 17 * MIB }).equals(Buffer.alloc(17 * MIB, 'a'))).toBe(true);
     expect(memoryBytes()).toBeLessThanOrEqual(before);
   });
+});
+
+it('zstd does not call a frame damaged if libzstd has no memory for it', () => {
+  const frame = compress(CODEC_NUMBERS.zstd, 2, Buffer.from('small'));
+  const decode = jest.spyOn(zstdLibrary, 'decodeAnySize').mockReturnValue(-64);
+  let outcome: string;
+  try {
+    outcome = String(inflate('zstd', frame));
+  } catch (error) {
+    outcome = error instanceof NoDecoderError ? 'no decoder' : String(error);
+  }
+  decode.mockRestore();
+
+  expect(outcome).toBe('zstdDecompressSync' in zlib ? 'small' : 'no decoder');
 });
 
 it('the library for snappy reads a raw block, and returns null for one that is damaged or too large', () => {
