@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { compress, LZ4, ZSTD } from '../../../support/records/compress';
 import { encodeBatch } from '../../../support/records/encodeBatch';
+import { POOL_BYTES } from '../../../support/poolBytes';
 import { entry, messageSet } from '../support/encodeMessageSet';
 
 interface SetPlan {
@@ -28,21 +29,66 @@ function setOf({ magic, codec, valueSizes }: SetPlan, baseOffset: number): Buffe
   return entry({ offset, magic, attributes: codec, value: compress(codec, inner) });
 }
 
-function borrowed(plans: readonly SetPlan[]): { cursor: MessageCursor; response: Buffer } {
+function setsOf(plans: readonly SetPlan[]): Buffer {
   let offset = 0;
-  const sets = plans.map((plan) => setOf(plan, (offset += plan.valueSizes.length) - plan.valueSizes.length));
-  const response = Buffer.concat(sets);
+  return Buffer.concat(
+    plans.map((plan) => setOf(plan, (offset += plan.valueSizes.length) - plan.valueSizes.length)),
+  );
+}
+
+function borrowed(plans: readonly SetPlan[]): { cursor: MessageCursor; response: Buffer } {
+  const response = setsOf(plans);
   return { cursor: new MessageCursor(response, 0, 'orders', 0, { isBorrowed: true }), response };
 }
 
-describe('the Buffers read from a response whose memory will be reused', () => {
-  const valueSize = fc.oneof({ arbitrary: fc.nat(300), weight: 8 }, fc.integer({ min: 5000, max: 20_000 }));
-  const plan = fc.record({
-    magic: fc.constantFrom<SetPlan['magic']>(0, 1, 2),
-    codec: fc.nat(3),
-    valueSizes: fc.array(valueSize, { minLength: 1, maxLength: 10 }),
+const valueSize = fc.oneof({ arbitrary: fc.nat(300), weight: 8 }, fc.integer({ min: 5000, max: 20_000 }));
+const plan = fc.record({
+  magic: fc.constantFrom<SetPlan['magic']>(0, 1, 2),
+  codec: fc.nat(3),
+  valueSizes: fc.array(valueSize, { minLength: 1, maxLength: 10 }),
+});
+
+describe('an application that changes the bytes of its messages in place', () => {
+  /** Returns a cursor whose bytes are a small part of a response, so that `unpin` copies them. */
+  function pinning(sets: Buffer, isBorrowed = false): MessageCursor {
+    const response = Buffer.concat([sets], 4 * sets.length + POOL_BYTES);
+    return new MessageCursor(response.subarray(0, sets.length), 0, 'orders', 0, { isBorrowed });
+  }
+
+  it('gets all other messages intact, also if the cursor frees memory meanwhile', () => {
+    const plans = fc.array(plan, { minLength: 1, maxLength: 4 });
+    fc.assert(
+      fc.property(plans, fc.boolean(), fc.nat(5), (sets, isBorrowed, unpinAt) => {
+        const cursor = pinning(setsOf(sets), isBorrowed);
+        const got: string[] = [];
+        while (cursor.advance()) {
+          const { value, key, headers } = cursor;
+          got.push(String([key, value]));
+          for (const bytes of [value, key, headers[0]?.value]) bytes?.fill('#');
+          if (got.length % 4 === 0) cursor.dropInflated();
+          if (got.length <= unpinAt) continue;
+          cursor.unpin();
+          cursor.unpin();
+        }
+        const sizes = sets.flatMap(({ valueSizes }) => valueSizes);
+        expect(got).toEqual(sizes.map((sizeBytes, at) => String([keyOf(at), valueOf(at, sizeBytes)])));
+      }),
+      { seed: 1, numRuns: 100 },
+    );
   });
 
+  it('is still told if the next batch is corrupt', () => {
+    const sets = setsOf([0, 1].map(() => ({ magic: 2, codec: 0, valueSizes: [10, 10] })));
+    const cursor = pinning(sets.fill('#', sets.length - 1));
+    cursor.advance();
+    cursor.value?.fill('#');
+    cursor.unpin();
+    expect([cursor.advance(), cursor.offset]).toEqual([true, 1]);
+    expect(() => cursor.advance()).toThrow(/messages 2 to 3 .* checksum is wrong/);
+  });
+});
+
+describe('the Buffers read from a response whose memory will be reused', () => {
   it('never change, with any mix of value and lentValue, even after the response is overwritten', () => {
     const lending = fc.array(fc.boolean(), { minLength: 1, maxLength: 20 });
     fc.assert(
