@@ -8,12 +8,6 @@ export interface Application {
   readonly stream: KafkaStream<Buffer, unknown>;
   readonly store: (message: Order, options?: WorkContext) => Promise<void>;
   readonly storeAll: (messages: readonly Order[]) => Promise<void>;
-  /** A producer of kafkajs fits here. */
-  readonly producer: { send(record: { topic: string; messages: DeadLetter[] }): Promise<unknown> };
-}
-
-interface DeadLetter extends Pick<Message, 'key' | 'value'> {
-  readonly headers: Record<string, Buffer | string>;
 }
 
 export async function concurrently({ stream, store }: Application): Promise<void> {
@@ -39,20 +33,6 @@ export async function stoppingEarly({ stream, store }: Application): Promise<voi
     },
     { autoMark: false, maxMessages: 20 },
   );
-}
-
-export async function withDeadLetters({ stream, store, producer }: Application): Promise<void> {
-  await stream.forEach(store, {
-    concurrency: 10,
-    order: 'key',
-    retries: 2,
-    async onFailure({ topic, partition, offset }, error, { raw }) {
-      const own = Object.fromEntries(raw.headers.map(({ key, value }) => [key, value ?? '']));
-      const source = `${topic}/${partition}@${offset}`;
-      const headers = { ...own, 'dead.source': source, 'dead.error': String(error).slice(0, 1_000) };
-      await producer.send({ topic: 'orders.dead', messages: [{ key: raw.key, value: raw.value, headers }] });
-    },
-  });
 }
 
 export async function committingEach({ stream, store }: Application): Promise<void> {

@@ -115,6 +115,7 @@ describe('with the options of tsc --init,', () => {
       '@nestjs',
       '@opentelemetry',
       '@types/pg',
+      'kafkajs',
       'prom-client',
       'rxjs',
     ]);

@@ -1,48 +1,289 @@
-import { Kafka, logLevel, Partitioners } from 'kafkajs';
+// examples/deadLetters.ts. The guide's programs that use it run in spec/package/recipes.spec.ts.
+import { randomBytes } from 'node:crypto';
 
-import type { ConnectorError, Message } from '../../../lib';
+import { logLevel, type KafkaConfig } from 'kafkajs';
+
+import { openDeadLetters, type DeadLetters } from '../../../examples/deadLetters';
+import { ZookeeperConsumerConnector, type ConnectorError, type Message } from '../../../lib';
 import { silentLogger } from '../../../lib/common/logger';
-import { startCluster } from '../../support/cluster/startCluster';
-import { TestGroup } from '../../support/group/TestGroup';
+import { startCluster, type Started } from '../../support/cluster/startCluster';
 import { blocksOf, run } from '../../support/pageCode';
+import { waitFor } from '../../support/waitFor';
 
-/** Its text is larger than a broker accepts by default. */
-const REFUSAL = new Error('x'.repeat(2_000_000));
+let cluster: Started;
+let warnings: string[];
+const opened: DeadLetters[] = [];
+const connectors: ZookeeperConsumerConnector[] = [];
 
-function validate(value: Buffer): Buffer {
-  if (String(value) === 'bad') throw REFUSAL;
-  return value;
+beforeEach(async () => {
+  warnings = [];
+  cluster = await startCluster({
+    kafka: '4',
+    topics: { orders: 3, 'orders.dead': 1 },
+    brokerProperties: { 'auto.create.topics.enable': 'true' },
+  });
+});
+afterEach(async () => {
+  await Promise.all(connectors.splice(0).map((one) => one.shutdown()));
+  await Promise.all(opened.splice(0).map((one) => one.close()));
+  await cluster.stop();
+});
+
+/** kafkajs gives up at once here, as it does by default after 20 s. */
+async function open(topic = 'orders.dead'): Promise<DeadLetters> {
+  const config: KafkaConfig = {
+    brokers: [cluster.bootstrapServers],
+    retry: { retries: 0 },
+    logCreator:
+      () =>
+      ({ level, log }) => {
+        if (level === logLevel.WARN) warnings.push(log.message);
+      },
+  };
+  const dead = await openDeadLetters(topic, config);
+  opened.push(dead);
+  return dead;
 }
 
-it.each(['decoder', 'handler'])('the dead-letter recipe gets past a huge error of the %s', async (where) => {
-  await using cluster = await startCluster({ kafka: '3.9' });
-  await using group = await TestGroup.on(cluster, { topics: { orders: 1, 'orders.dead': 1 } });
-  const kafka = new Kafka({ brokers: [cluster.bootstrapServers], logLevel: logLevel.NOTHING });
-  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
-  group.defer(() => producer.disconnect());
-  await producer.connect();
+function connect(group: string, logger = silentLogger): ZookeeperConsumerConnector {
+  const connector = new ZookeeperConsumerConnector(
+    {
+      'group.membership': 'coordinator',
+      'bootstrap.servers': cluster.bootstrapServers,
+      'group.id': group,
+      'rebalance.drain.timeout.ms': 100,
+    },
+    { logger },
+  );
+  connectors.push(connector);
+  return connector;
+}
+
+async function streamOf(connector: ZookeeperConsumerConnector, options = {}) {
+  return (await connector.createMessageStreams({ orders: 1 }, options)).get('orders')?.[0];
+}
+
+/** Fails all new messages of `orders` with this error. */
+async function failAll(error: unknown = new Error('bad'), dead?: DeadLetters): Promise<void> {
+  const { send } = dead ?? (await open());
+  await using connector = connect('billing');
+  const fail = (): never => {
+    throw error;
+  };
+  await (await streamOf(connector))?.forEach(fail, { until: 'end', onFailure: send });
+}
+
+async function replay(): Promise<void> {
+  await using connector = connect('replay');
+  await (await open()).replay(connector);
+}
+
+const committed = (group = 'billing', topic = 'orders'): number =>
+  cluster.committedOffsets(group).get(topic)?.get(0)?.offset ?? 0;
+const valuesOf = (topic: string): string[] => cluster.messages(topic).map(({ value }) => String(value));
+const headers = (name: string): string[] =>
+  cluster
+    .messages('orders.dead')
+    .flatMap((letter) => letter.headers.filter(({ key }) => key === name).map(({ value }) => String(value)));
+const header = (key: string, value: string | Buffer) => ({ key, value: Buffer.from(value) });
+const untilWarned = (count = 1): Promise<unknown> =>
+  waitFor(() => warnings.length >= count, { description: 'the failed sends' });
+
+describe('a dead letter', () => {
+  it('has the bytes and all headers of its message, which a replay restores', async () => {
+    const own = [
+      header('hop', 'a'),
+      header('hop', Buffer.of(0x80)),
+      header('__proto__', 'x'),
+      header('größe', ''),
+    ];
+    const messages = [
+      { partition: 2, key: Buffer.of(0xfe), value: Buffer.of(0xff, 0), headers: own },
+      { partition: 2, key: null, value: null, headers: [] },
+    ];
+    cluster.produce(
+      'orders',
+      messages.map((one) => ({ ...one, timestampMs: 4711 })),
+    );
+    await failAll();
+
+    const ours = (offset: number): unknown[] => [
+      header('dead.source', `orders/2@${offset}`),
+      header('dead.timestamp', '4711'),
+      header('dead.topic', 'orders.dead'),
+      header('dead.error', 'Error: bad'),
+    ];
+    expect(cluster.messages('orders.dead')).toMatchObject(
+      messages.map((one, offset) => ({ ...one, partition: 0, headers: [...one.headers, ...ours(offset)] })),
+    );
+    await replay();
+    expect(cluster.messages('orders')).toMatchObject([...messages, ...messages]);
+    expect(warnings).toEqual([]);
+  });
+
+  it('has an empty header for a null one, and replaces our headers from another topic', async () => {
+    const copied = [header('dead.source', 'carts/0@9'), header('dead.topic', 'carts.retry')];
+    cluster.produce('orders', [{ value: 'a', headers: [{ key: 'none', value: null }, ...copied] }]);
+    await failAll();
+    expect(['none', 'dead.source', 'dead.topic'].map(headers)).toEqual([
+      [''],
+      ['orders/0@0'],
+      ['orders.dead'],
+    ]);
+  });
+
+  const circular = new Error('circular');
+  circular.cause = circular;
+  it.each([
+    [
+      new TypeError('fetch failed', { cause: new AggregateError([new Error('v6'), new Error('v4')]) }),
+      'TypeError: fetch failed\ncaused by AggregateError\ncaused by Error: v6\ncaused by Error: v4',
+    ],
+    [circular, 'Error: circular'],
+    [{ status: 503 }, '{ status: 503 }'],
+  ])('records an error with its causes (%#)', async (error, text) => {
+    cluster.produce('orders', ['a']);
+    await failAll(error);
+    expect(headers('dead.error')).toEqual([text]);
+  });
+
+  it('is compressed, as is its replay', async () => {
+    const value = 'x'.repeat(1_500_000);
+    cluster.produce('orders', [value], { compression: 'gzip' });
+    await failAll();
+    await replay();
+    expect(valuesOf('orders').map((one) => one === value)).toEqual([true, true]);
+  });
+
+  it('is sent for each message of a failed batch', async () => {
+    cluster.produce(
+      'orders',
+      ['a', 'b'].map((value) => ({ partition: 0, value })),
+    );
+    const stream = await streamOf(connect('billing'));
+    await stream?.forEachBatch(() => Promise.reject(new Error('bad')), {
+      until: 'end',
+      onFailure: (await open()).send,
+    });
+    expect(valuesOf('orders.dead')).toEqual(['a', 'b']);
+  });
+});
+
+it.each(['decoder', 'handler'])("the guide's recipe gets past a huge error of the %s", async (where) => {
+  const refusal = new Error(randomBytes(2_000_000).toString('hex'));
+  const validate = (value: Buffer): Buffer => {
+    if (String(value) === 'bad') throw refusal;
+    return value;
+  };
   const errors: ConnectorError[] = [];
   const warn = (_: string, { error }: { error?: ConnectorError } = {}): void => {
     if (error?.code === 'DECODE_FAILED') errors.push(error);
   };
-  const dead = await group.join({ topics: { 'orders.dead': 1 } });
-  const member = await group.join({
-    consume: false,
-    logger: { ...silentLogger, warn },
-    streams: where === 'decoder' ? { valueDecoder: validate } : {},
-  });
+  const connector = connect('billing', { ...silentLogger, warn });
+  const stream = await streamOf(connector, where === 'decoder' ? { valueDecoder: validate } : {});
   const stored: string[] = [];
   const store = ({ value }: Message): unknown => stored.push(String(validate(value as Buffer)));
-  cluster.produce('orders', ['bad', 'good']);
+  cluster.produce(
+    'orders',
+    ['bad', 'good'].map((value) => ({ partition: 0, value })),
+  );
 
-  const [recipe = ''] = blocksOf('guide/processing.md', 'Send failed messages to a dead-letter topic');
-  const running = run(recipe, { stream: member.stream(), store, producer });
-  await Promise.race([
-    running,
-    group.until('both messages', () => stored.length + dead.messages.length === 2),
-  ]);
+  const recipe = blocksOf('guide/recipes.md', 'Dead letters')
+    .join('')
+    .replace(/^import .*/, '');
+  const running = run(recipe, { stream, store, openDeadLetters: open });
+  await Promise.race([running, waitFor(() => stored.length > 0, { description: 'the good message' })]);
+  await Promise.all([connector.shutdown(), running]);
 
-  expect([stored, dead.messages.map(({ value }) => value)]).toEqual([['good'], ['bad']]);
-  const logged = errors.map(({ message, cause }) => [message.length < 2_000, cause === REFUSAL]);
+  expect([stored, valuesOf('orders.dead'), committed()]).toEqual([['good'], ['bad'], 2]);
+  const logged = errors.map(({ message, cause }) => [message.length < 2_000, cause === refusal]);
   expect(logged).toEqual(where === 'decoder' ? [[true, true]] : []);
+});
+
+describe('a send', () => {
+  /** Starts a loop whose first send finds its topic unavailable. */
+  async function startInOutage(begin: () => unknown, signal?: AbortSignal) {
+    cluster.produce('orders', ['a']);
+    const [dead, connector] = [await open(), connect('billing')];
+    const fail = async (): Promise<void> => {
+      await begin();
+      throw new Error('bad');
+    };
+    const running = (await streamOf(connector))?.forEach(fail, { onFailure: dead.send, signal });
+    await untilWarned();
+    return { dead, connector, running };
+  }
+  const refuseWrites = (): unknown =>
+    cluster.failNextRequest({ api: 'Produce', errorCode: 'NOT_ENOUGH_REPLICAS', times: 1_000 });
+
+  it('outlasts an outage of the brokers', async () => {
+    const { connector, running } = await startInOutage(() => cluster.stopBroker(1));
+    await untilWarned(2);
+    await cluster.startBroker(1);
+    await waitFor(() => valuesOf('orders.dead').length, { description: 'the dead letter' });
+    await Promise.all([connector.shutdown(), running]);
+    expect(warnings[0]).toContain('cannot send to orders.dead yet');
+  });
+
+  it('waits for a topic that has disappeared, and does not create it', async () => {
+    const { connector, running } = await startInOutage(() => cluster.deleteTopic('orders.dead'));
+    cluster.createTopic('orders.dead');
+    await waitFor(() => valuesOf('orders.dead').length, { description: 'the dead letter' });
+    await Promise.all([connector.shutdown(), running]);
+    expect(valuesOf('orders.dead')).toEqual(['a']);
+  });
+
+  it('lets a shutdown end, and leaves the message uncommitted', async () => {
+    const { connector, running } = await startInOutage(refuseWrites);
+    await Promise.all([connector.shutdown(), running]);
+    expect([valuesOf('orders.dead'), committed()]).toEqual([[], 0]);
+  });
+
+  it('ends at close, so that an aborted loop ends too', async () => {
+    const stop = new AbortController();
+    const { dead, connector, running } = await startInOutage(refuseWrites, stop.signal);
+    stop.abort();
+    await Promise.all([dead.close(), running]);
+    await connector.shutdown();
+    expect([valuesOf('orders.dead'), committed()]).toEqual([[], 0]);
+  });
+
+  it.each([
+    ['Produce', 'MESSAGE_TOO_LARGE'],
+    ['Metadata', 'TOPIC_AUTHORIZATION_FAILED'],
+  ] as const)('fails the loop if %s is answered with %s', async (api, errorCode) => {
+    cluster.produce('orders', ['a']);
+    const dead = await open();
+    cluster.failNextRequest({ api, errorCode, topic: 'orders.dead', times: 1_000 });
+    await expect(failAll(new Error('bad'), dead)).rejects.toThrow('cannot send to orders.dead');
+    expect(committed()).toBe(0);
+  });
+});
+
+it('a mistyped topic is refused at the start, and is not created', async () => {
+  await expect(open('orders.daed')).rejects.toThrow('cannot open the topic orders.daed');
+  expect(() => cluster.messages('orders.daed')).toThrow('Unknown topic');
+});
+
+describe('a replay', () => {
+  it('sends each dead letter once, also while the service fails it again', async () => {
+    cluster.produce('orders', ['a', 'b', 'c']);
+    await failAll();
+    const stream = await streamOf(connect('billing'));
+    void stream?.forEach(() => Promise.reject(new Error('again')), { onFailure: (await open()).send });
+    await replay();
+    await waitFor(() => valuesOf('orders.dead').length >= 6, { description: 'the second failures' });
+    expect(valuesOf('orders').join('')).toBe('aabbcc');
+    await replay();
+    expect(valuesOf('orders').join('')).toBe('aaabbbccc');
+  });
+
+  it.each([
+    [[], 'orders.dead/0@0 has no valid header dead.source'],
+    [[header('dead.source', 'orders/3@0')], 'orders has no partition 3'],
+  ])('does not skip a message that it cannot send back (%#)', async (own, text) => {
+    cluster.produce('orders.dead', [{ value: 'a', headers: own }]);
+    await expect(replay()).rejects.toThrow(text);
+    expect(committed('replay', 'orders.dead')).toBe(0);
+  });
 });

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 import * as recipes from '../../../examples/recipes';
-import { ZookeeperConsumerConnector, type Message } from '../../../lib';
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
 import { LineProcess } from '../../support/LineProcess';
@@ -24,7 +23,7 @@ describe('the recipes', () => {
   let child: LineProcess | undefined;
 
   beforeEach(async () => {
-    cluster = await startCluster({ kafka: '3.9', topics: { orders: 4, 'orders.dead': 1 } });
+    cluster = await startCluster({ kafka: '3.9', topics: { orders: 4 } });
     folder = mkdtempSync(path.join(tmpdir(), 'recipes-'));
   });
   afterEach(async () => {
@@ -44,8 +43,7 @@ describe('the recipes', () => {
       'auto.commit.enable': recipe !== 'committingEach',
       'auto.commit.interval.ms': 2,
     } as const;
-    const brokers = cluster.bootstrapServers.split(',');
-    const job: RecipeJob = { recipe, settings, brokers, file: path.join(folder, 'stored'), seed, killAt };
+    const job: RecipeJob = { recipe, settings, file: path.join(folder, 'stored'), seed, killAt };
     const args = [
       '--require',
       'tsx/cjs',
@@ -96,36 +94,5 @@ describe('the recipes', () => {
     await runToEnd(recipe);
     const stored = read(path.join(folder, 'stored')).trim().split('\n');
     expect(new Set(stored.map(Number))).toEqual(new Set(range(0, KILLS * PER_RUN)));
-  });
-
-  it('send dead letters with the original bytes, and replace the headers of an earlier round', async () => {
-    const [key, unreadable, refused] = [Buffer.of(0xfe), Buffer.of(0xff, 0), Buffer.from(' "refused" ')];
-    const headers = [
-      { key: 'trace', value: Buffer.of(0x80) },
-      { key: 'dead.error', value: 'an earlier one' },
-    ];
-    cluster.produce(
-      'orders',
-      [unreadable, refused].map((value) => ({ partition: 0, key, value, headers })),
-    );
-    await runToEnd('withDeadLetters');
-
-    await using reader = new ZookeeperConsumerConnector({
-      'zookeeper.connect': cluster.zookeeperConnect,
-      'group.id': 'reader',
-      'auto.offset.reset': 'smallest',
-    });
-    const dead: Message[] = [];
-    const streams = await reader.createMessageStreams({ 'orders.dead': 1 });
-    await streams.get('orders.dead')?.[0]?.forEach((message) => dead.push(message), { until: 'end' });
-    expect(dead).toMatchObject([
-      { key, value: unreadable },
-      { key, value: refused },
-    ]);
-    expect(dead[1]?.headers).toEqual([
-      headers[0],
-      { key: 'dead.error', value: Buffer.from('Error: the database refuses it') },
-      { key: 'dead.source', value: Buffer.from('orders/0@1') },
-    ]);
   });
 });

@@ -1,4 +1,4 @@
-// The code of docs/guide/recipes.md, except for retry topics and NestJS, which have specs of their own in this folder.
+// The code of docs/guide/recipes.md, except for dead letters, retry topics, the export and NestJS, which have specs of their own.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { circuitBreaker, ConsecutiveBreaker, handleWhen, isBrokenCircuitError } from 'cockatiel';
@@ -165,7 +165,7 @@ describe('the circuit breaker', () => {
         circuitBreaker(policy, { ...options, halfOpenAfter }),
       isBrokenCircuitError: (error: unknown) => isBrokenCircuitError(error) && (hasRefused = true),
       isOutage: (error: unknown) => error === OUTAGE,
-      sendToDeadLetters: ({ value }: Message) => database.dead.push(String(value)),
+      dead: { send: ({ value }: Message) => database.dead.push(String(value)) },
       store({ value }: Message) {
         database.calls += 1;
         if (!database.isUp) throw OUTAGE;
@@ -195,7 +195,7 @@ describe('the circuit breaker', () => {
       circuitBreaker,
       isBrokenCircuitError,
       isOutage: ({ name }: Error) => name === 'AbortError',
-      sendToDeadLetters: jest.fn(),
+      dead: { send: jest.fn() },
       store: (_: Message, options?: { signal: AbortSignal }) => sleep(2 * WAIT_LIMIT_MS, null, options),
     });
     await waitFor(() => warn.mock.calls.length > 0, { description: 'the open breaker' });

@@ -1,6 +1,5 @@
 // The recipes of the guide that rely on the timestamps of messages. The runner repeats them on a real broker.
-import { Kafka, logLevel, Partitioners } from 'kafkajs';
-
+import { openDeadLetters } from '../../../examples/deadLetters';
 import { ZookeeperConsumerConnector, type Message } from '../../../lib';
 import { GroupAdmin } from '../../../lib/admin';
 import { cluster, useCluster } from '../../support/cluster/useCluster';
@@ -27,21 +26,21 @@ it('a retry topic gives a failed message a second attempt after the delay, and t
     { ...settings, 'group.membership': 'coordinator', 'group.id': 'g' },
     { logger: null },
   );
-  await using ends = new Producer({ brokers: cluster.brokers, magic: 2 });
-  const producer = new Kafka({ brokers: brokers(), logLevel: logLevel.NOTHING }).producer({
-    createPartitioner: Partitioners.DefaultPartitioner,
-  });
-  await producer.connect();
-  try {
-    const messages = ['flaky', 'good', 'bad'].map((value) => ({ value, headers: { trace: `of ${value}` } }));
-    await producer.send({ topic: 'orders', messages });
-    const code = blocksOf('guide/recipes.md', 'Retry topics').join('').replace('60_000', String(delayMs));
-    const running = run(code, { connector, store, producer });
-    await waitFor(() => ends.offset('orders.dead', 0), { description: 'the dead letter' });
-    await Promise.all([connector.shutdown(), running]);
-  } finally {
-    await producer.disconnect();
-  }
+  await using producer = new Producer({ brokers: cluster.brokers, magic: 2 });
+  const timestamp = Date.now() - 60_000;
+  const messages = ['flaky', 'good', 'bad'].map((value) => ({ value, timestamp }));
+  await producer.send('orders', 0, messages);
+  const code = blocksOf('guide/recipes.md', 'Retry topics')
+    .join('')
+    .replace(/^import .*/, '')
+    .replace(/\['kafka1.*?\]/, JSON.stringify(brokers()))
+    .replace('60_000', String(delayMs));
+  const running = run(code, { connector, store, openDeadLetters });
+  await Promise.race([
+    running,
+    waitFor(() => producer.offset('orders.dead', 0), { description: 'the dead letter' }),
+  ]);
+  await Promise.all([connector.shutdown(), running]);
   expect(attempts.sort()).toEqual([
     'orders bad',
     'orders flaky',
@@ -63,10 +62,9 @@ it('a retry topic gives a failed message a second attempt after the delay, and t
   );
   expect(dead).toEqual([
     [
-      'trace=of bad',
-      'retry.source=orders/0@2',
-      'retry.error=Error: failed in orders',
-      'dead.source=orders.retry/0@1',
+      'dead.source=orders/0@2',
+      `dead.timestamp=${timestamp}`,
+      'dead.topic=orders.dead',
       'dead.error=Error: failed in orders.retry',
     ],
   ]);

@@ -2,8 +2,6 @@
 import { appendFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { Kafka, logLevel } from 'kafkajs';
-
 import * as recipes from '../../../examples/recipes';
 import { decoders, ZookeeperConsumerConnector, type ConnectorSettings } from '../../../lib';
 import { randomOf } from '../../support/randomOf';
@@ -11,14 +9,13 @@ import { randomOf } from '../../support/randomOf';
 export interface RecipeJob {
   readonly recipe: keyof typeof recipes;
   readonly settings: ConnectorSettings;
-  readonly brokers: string[];
   readonly file: string;
   readonly seed: number;
   /** The process kills itself instead of storing its message with this number; never if 0. */
   readonly killAt: number;
 }
 
-async function main({ recipe, settings, brokers, file, seed, killAt }: RecipeJob): Promise<void> {
+async function main({ recipe, settings, file, seed, killAt }: RecipeJob): Promise<void> {
   const random = randomOf(seed);
   let count = 0;
   const storeAll: recipes.Application['storeAll'] = async (messages) => {
@@ -27,19 +24,16 @@ async function main({ recipe, settings, brokers, file, seed, killAt }: RecipeJob
     // Other work finishes and is committed in the meantime.
     await delay(isFatal ? 20 + random() * 30 : random() * 10);
     if (isFatal) process.kill(process.pid, 'SIGKILL');
-    if (messages.some(({ value }) => value === 'refused')) throw new Error('the database refuses it');
     appendFileSync(file, messages.map(({ value }) => `${String(value)}\n`).join(''));
   };
   const store: recipes.Application['store'] = (message) => storeAll([message]);
-  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING }).producer();
   const connector = new ZookeeperConsumerConnector(settings);
   process.stdin.on('end', () => void connector.shutdown()).resume();
-  await producer.connect();
   const streams = await connector.createMessageStreams({ orders: 2 }, { valueDecoder: decoders.json });
   await Promise.all(
-    [...streams.values()].flat().map((stream) => recipes[recipe]({ stream, store, storeAll, producer })),
+    [...streams.values()].flat().map((stream) => recipes[recipe]({ stream, store, storeAll })),
   );
-  await Promise.all([connector.shutdown(), producer.disconnect()]);
+  await connector.shutdown();
   process.stdin.destroy();
 }
 
