@@ -94,6 +94,7 @@ export class StreamFactory {
       return new MessageStream<K, V>({
         ...options,
         groupId: config['group.id'],
+        commitsAutomatically: config['auto.commit.enable'],
         topic,
         turn: EventLoopTurn.shared,
         logger,

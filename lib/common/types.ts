@@ -326,14 +326,12 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
   /**
    * Returns the messages as a Node Readable in object mode.
    *
-   * A message counts as processed when the reader requests the next message. In a `for await` loop, that happens after
-   * the loop body. In a pipeline, it happens when the next stage has called the callback of its write, so that stage
-   * gets one message at a time. A Writable with `highWaterMark: 1` is the fastest.
+   * A message counts as processed when the reader requests the next one. A Writable does so when it has called the
+   * callback of its write, so it gets one message at a time. One with `highWaterMark: 1` is the fastest. If it fails or
+   * closes early, the Readable is destroyed, and a new one goes on with the first unwritten message.
    *
-   * Some stages read ahead of the later ones: Transforms, operators such as `map`, and an async generator before a
-   * Writable whose `highWaterMark` is above 1. A message that fails in or after them may already count as processed.
-   *
-   * The Readable never reads ahead, because fetched messages are already queued.
+   * Transforms, generator stages and operators such as `map` read ahead of the stages that follow them. So with
+   * automatic commits, the Readable throws CONFIG_INVALID if it is iterated, or piped to a stream that is also readable.
    */
   toReadable(options?: { signal?: AbortSignal | undefined }): Readable;
   /** Stops delivering messages until `resume` is called. Fetching continues until the stream's queue is full. */

@@ -22,6 +22,8 @@ export interface LoopSettings {
   /** Empty if `group.id` is not set. */
   readonly groupId: string;
   readonly threadId: string;
+  /** The setting `auto.commit.enable`. If true, readers that are known to read ahead are refused. */
+  readonly commitsAutomatically: boolean;
   /** Aborting this signal ends all loops of the stream. */
   readonly signal?: AbortSignal | undefined;
   /**

@@ -1,4 +1,9 @@
-import { Readable, Writable } from 'node:stream';
+import { Readable } from 'node:stream';
+
+import { wrongArguments } from '../common/wrongArguments';
+import type { LoopSettings } from './Loop';
+import { Pipe } from './Pipe';
+import { refuseReadAhead } from './readAhead';
 
 /**
  * Wraps a message iterator in a Node `Readable` that never reads ahead.
@@ -9,22 +14,36 @@ import { Readable, Writable } from 'node:stream';
  */
 export class MessageReadable extends Readable {
   readonly #loop: AsyncIterableIterator<unknown>;
+  readonly #settings: LoopSettings;
   /** True if the consumer of this `Readable` has requested a message and has not received it yet. */
   #hasRequested = false;
   /** True if `emit` has already scheduled its extra `readable` event for the latest message. */
   #hasRepeated = false;
-  /** For each destination that would buffer messages, the gate that is piped to in its place. */
-  readonly #gates = new Map<NodeJS.WritableStream, Writable>();
+  readonly #pipes = new Map<NodeJS.WritableStream, Pipe>();
+  /** Resolves when the destinations that were unpiped have written the last message. Null if there are none. */
+  #lastWrites: Promise<unknown> | null = null;
 
-  constructor(loop: AsyncIterableIterator<unknown>) {
+  constructor(loop: AsyncIterableIterator<unknown>, settings: LoopSettings) {
     super({ objectMode: true, highWaterMark: 0 });
     this.#loop = loop;
+    this.#settings = settings;
+  }
+
+  /** Generator stages and operators such as `map` iterate, and hide the stages that follow them. */
+  override [Symbol.asyncIterator](): ReturnType<Readable['iterator']> {
+    return this.iterator();
+  }
+
+  override iterator(...options: Parameters<Readable['iterator']>): ReturnType<Readable['iterator']> {
+    return this.#settings.commitsAutomatically ? refuseReadAhead() : super.iterator(...options);
   }
 
   override _read(): void {
     this.#hasRequested = true;
     this.#hasRepeated = false;
-    this.#loop.next().then(
+    const next = this.#lastWrites?.then(() => this.#loop.next()) ?? this.#loop.next();
+    this.#lastWrites = null;
+    next.then(
       ({ value, done }) => {
         // Do not signal the end of the data (`push(null)`) if the loop has ended because of destroy(). A pipeline would
         // wrongly conclude that it has read all messages.
@@ -36,29 +55,43 @@ export class MessageReadable extends Readable {
     );
   }
 
-  /**
-   * Takes the next message only when the destination has written the last one. A destination with `highWaterMark: 1`
-   * sees to that itself. It gets no gate, which would cost a quarter of the speed.
-   */
+  /** Takes the next message only when the destination has written the last one, even if it is unpiped meanwhile. */
   override pipe<T extends NodeJS.WritableStream>(destination: T, options?: { end?: boolean | undefined }): T {
-    if (!buffersWrites(destination)) return super.pipe(destination, options);
-    const gate = gateTo(destination);
-    this.#gates.set(destination, gate);
-    // Node ends the pipe and emits its events for the gate only, so do the same for the destination.
-    const unpipe = (): void => void this.unpipe(gate);
-    destination.once('finish', unpipe).once('close', unpipe);
-    gate.once('unpipe', () => {
-      this.#gates.delete(destination);
-      destination.off('finish', unpipe).off('close', unpipe);
-      destination.emit('unpipe', this);
+    // A destination that is also readable reports a write as done when it has only passed the message on.
+    if (this.#settings.commitsAutomatically && 'read' in destination) refuseReadAhead();
+    if (this.readableAborted)
+      throw wrongArguments([
+        'this Readable is destroyed, as after a failed write; pipe a new stream.toReadable()',
+      ]);
+    // A destination that has already closed or ended would emit no further event.
+    if ((destination as Partial<NodeJS.WritableStream>).writable === false) {
+      this.#fail();
+      return destination;
+    }
+    const pipe = new Pipe(this, destination, {
+      onFailure: () => this.#fail(),
+      onUnpipe: (lastWrite) => {
+        this.#pipes.delete(destination);
+        this.#lastWrites = Promise.all([this.#lastWrites, lastWrite]);
+      },
     });
-    destination.emit('pipe', this);
-    super.pipe(gate, options);
+    this.#pipes.set(destination, pipe);
+    super.pipe(pipe.inlet, options);
     return destination;
   }
 
   override unpipe(destination?: NodeJS.WritableStream): this {
-    return super.unpipe(destination && (this.#gates.get(destination) ?? destination));
+    return super.unpipe(destination && (this.#pipes.get(destination)?.inlet ?? destination));
+  }
+
+  /** Reading on would mark the unwritten message as processed. */
+  #fail(): void {
+    if (this.destroyed) return;
+    this.#settings.logger.warn(
+      'a destination of toReadable() has failed or closed, so the Readable is destroyed. A new one goes on with the ' +
+        'first unwritten message',
+    );
+    this.destroy();
   }
 
   /** Ends the loop. The message that was delivered last is not marked as processed. */
@@ -84,29 +117,4 @@ export class MessageReadable extends Readable {
     }
     return isHeard;
   }
-}
-
-/** Avoids `instanceof`, which is false for the streams of the package `readable-stream`. */
-function buffersWrites(destination: NodeJS.WritableStream): destination is Writable {
-  return ((destination as Partial<Writable>).writableHighWaterMark ?? 0) > 1;
-}
-
-/** Returns a `Writable` that passes each message on, and accepts the next when the destination has written it. */
-function gateTo(destination: Writable): Writable {
-  const gate = new Writable({
-    objectMode: true,
-    highWaterMark: 1,
-    write(message, _, next) {
-      destination.write(message, (error) => {
-        // The destination emits its error itself. The gate stays shut, so that the message does not count as processed.
-        if (!error) next();
-      });
-    },
-    final(next) {
-      destination.end();
-      next();
-    },
-  });
-  // The gate fails only if `destination.write` throws, for example because the destination does not take objects.
-  return gate.on('error', (error) => destination.destroy(error));
 }

@@ -33,6 +33,7 @@ import { streamBusy, type Activity, type Loop, type LoopSettings, type LoopSourc
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
 import { PullLoop } from './PullLoop';
+import { refusePipelines } from './readAhead';
 import { assertLoopOptions, assertNoOffsets, assertWork } from './streamOptions';
 
 const NO_LEASE: Lease = { endsAtMs: -Infinity, isValid: false, whenValid: () => undefined };
@@ -106,6 +107,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.decoder = new MessageDecoder(settings);
     this.#leftMessages = new LeftMessages(settings);
     this.ends = new EndOffsets(settings, () => this.#isSettled && !this.#isLeftOut, this.wake);
+    if (settings.commitsAutomatically) refusePipelines(this);
   }
 
   // --- called by the application -----------------------------------------------------------------------------------
@@ -127,7 +129,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   toReadable(options: { signal?: AbortSignal | undefined } = {}): Readable {
     assertLoopOptions('toReadable', options);
     const { signal } = options;
-    return new MessageReadable(this.messages(signal === undefined ? {} : { signal }));
+    return new MessageReadable(this.messages(signal === undefined ? {} : { signal }), this.settings);
   }
 
   async forEach(work: Work<Message<K, V>>, options: ForEachOptions<Message<K, V>> = {}): Promise<void> {

@@ -5,6 +5,7 @@ import { Decoding } from './Decoding';
 import { placeOf, type TaskPlace } from './forEach/SlowTasks';
 import { Loop, streamBusy, type Activity, type LoopSource } from './Loop';
 import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
+import { refusePipelines } from './readAhead';
 import { maxMessagesOf } from './streamOptions';
 
 const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
@@ -48,6 +49,7 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
   constructor(source: LoopSource<K, V>, items: 'messages' | 'batches', options: LoopOptions & BatchOptions) {
     super(source, options, items === 'batches');
     this.#maxMessages = items === 'messages' ? null : maxMessagesOf(options, source.settings);
+    if (source.settings.commitsAutomatically) refusePipelines(this);
   }
 
   get isWaiting(): boolean {

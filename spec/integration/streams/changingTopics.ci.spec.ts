@@ -1,3 +1,5 @@
+import { finished } from 'node:stream/promises';
+
 import { ConnectorError, type KafkaStream, type Message } from '../../../lib';
 import { disorderOf, partitionOf } from '../../support/checker/deliveries';
 import { committedBy } from '../../support/checker/excuses';
@@ -30,7 +32,7 @@ const each = async <T>(items: AsyncIterable<T>, take: (item: T) => void): Promis
 };
 const LOOPS: readonly Loop[] = [
   each,
-  (stream, take) => each<Message>(stream.toReadable(), take),
+  (stream, take) => finished(stream.toReadable().on('data', take)),
   (stream, take) => each(stream.batches(), ({ messages }) => messages.forEach(take)),
   (stream, take) => each(stream.batches({ minMessages: 4 }), ({ messages }) => messages.forEach(take)),
   (stream, take) => stream.forEach(take, { concurrency: 2 }),

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { finished } from 'node:stream/promises';
 
@@ -133,10 +134,9 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       const topic = await topicWith([numbered(6)]);
       await using member = await soleMemberOf(topic);
       const got: number[] = [];
-      for await (const message of member.stream().toReadable()) {
-        got.push((message as Message).offset);
-        if (got.length === 3) break; // destroys it
-      }
+      const first = member.stream().toReadable();
+      first.on('data', ({ offset }: Message) => got.push(offset) === 3 && first.destroy());
+      await once(first, 'close');
       expect(got).toEqual([0, 1, 2]);
 
       const abort = new AbortController();
@@ -192,15 +192,13 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
       await expect(stored(topic)).resolves.toBe('3'); // the call that timed out marked it as processed
     });
 
-    it.each(['break', 'throw', 'return', 'throw in a loop over a Readable'] as const)(
+    it.each(['break', 'throw', 'return'] as const)(
       'leave the current message unprocessed after a %s, so the next member gets it again',
       async (how) => {
         const topic = await topicWith([numbered(6)]);
         await using first = await soleMemberOf(topic);
-        const stream =
-          how === 'throw in a loop over a Readable' ? first.stream().toReadable() : first.stream();
         const leave = async (): Promise<void> => {
-          for await (const { offset } of stream as AsyncIterable<Message>) {
+          for await (const { offset } of first.stream()) {
             if (offset < 3) continue;
             if (how === 'break') break;
             if (how === 'return') return;

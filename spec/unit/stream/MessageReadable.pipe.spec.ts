@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { Writable, type WritableOptions } from 'node:stream';
 
+import { silentLogger } from '../../../lib/common/logger';
 import type { Message } from '../../../lib/common/types';
 import { waitFor, WAIT_LIMIT_MS, withDeadline } from '../../support/waitFor';
 import { parts } from './support/messageStreams';
@@ -36,11 +37,12 @@ class Sink extends Writable {
 }
 
 function piped(sink: Writable, options?: { end: boolean }) {
-  const { stream, a } = parts();
+  const warn = jest.fn();
+  const { stream, a } = parts({ commitsAutomatically: true, logger: { ...silentLogger, warn } });
   feed(a, 5);
   const readable = stream.toReadable();
   expect(readable.pipe(sink, options)).toBe(sink);
-  return { stream, readable, positions: () => [a.reader.processedOffset, a.reader.deliveredOffset] };
+  return { stream, readable, warn, positions: () => [a.reader.processedOffset, a.reader.deliveredOffset] };
 }
 
 describe('toReadable(), piped to a Writable that buffers', () => {
@@ -114,4 +116,59 @@ it('toReadable() is piped directly to a Writable with highWaterMark: 1', async (
   piped(sink);
   await sink.received(0);
   expect(sink.listenerCount('drain')).toBe(1);
+});
+
+describe.each([1, 16])('toReadable(), piped to a Writable with highWaterMark: %d', (highWaterMark) => {
+  const sinkOf = (options?: WritableOptions) =>
+    new Sink({ highWaterMark, ...options }).on('error', () => undefined);
+  const DESTROYED = [[expect.stringMatching(/has failed or closed, so the Readable is destroyed/)]];
+
+  it.each(['an error', 'an error without autoDestroy', 'destroy()'])(
+    'is destroyed by %s, says so, and cannot be piped again',
+    async (how) => {
+      const sink = sinkOf({ autoDestroy: !how.endsWith('autoDestroy') });
+      const { stream, readable, warn, positions } = piped(sink);
+      // A listener keeps the Readable flowing after Node has unpiped the destination.
+      readable.on('data', () => undefined);
+      await sink.finishWrite(0);
+      await sink.received(1);
+      if (how === 'destroy()') sink.destroy();
+      await sink.finishWrite(1, how === 'destroy()' ? undefined : new Error('the disk is full'));
+      expect([positions(), stream.hasLoop, warn.mock.calls]).toEqual([[1, 2], false, DESTROYED]);
+      expect(() => readable.pipe(sinkOf())).toThrow(/pipe a new stream.toReadable\(\)/);
+    },
+  );
+
+  it('is destroyed, and says so, if the Writable has closed before', async () => {
+    const sink = sinkOf();
+    await once(sink.destroy(), 'close');
+    const { readable, warn, positions } = piped(sink);
+    await isPending(NEVER);
+    expect([readable.destroyed, positions(), warn.mock.calls]).toEqual([true, [0, 0], DESTROYED]);
+  });
+
+  it.each([false, true])(
+    'goes on with another Writable after the last write (ended: %s)',
+    async (isEnded) => {
+      const [old, next] = [sinkOf(), sinkOf()];
+      const { readable, warn, positions } = piped(old);
+      await old.received(0);
+      readable.unpipe(old).pipe(next);
+      if (isEnded) old.end();
+      await isPending(NEVER);
+      expect([positions(), next.offsets]).toEqual([[0, 1], []]);
+      await old.finishWrite(0);
+      await next.received(1);
+      expect([positions(), old.listenerCount('close'), warn.mock.calls]).toEqual([[1, 2], 0, []]);
+    },
+  );
+
+  it('does not go on with another Writable if the last write fails', async () => {
+    const [old, next] = [sinkOf(), sinkOf()];
+    const { readable, warn, positions } = piped(old);
+    await old.received(0);
+    readable.unpipe(old).pipe(next);
+    await old.finishWrite(0, new Error('the disk is full'));
+    expect([positions(), next.offsets, warn.mock.calls]).toEqual([[0, 1], [], DESTROYED]);
+  });
 });

@@ -96,6 +96,7 @@ export class MemberUnderTest implements AsyncDisposable {
       const stream = new MessageStream<Buffer, Buffer>({
         groupId: 'g',
         threadId: `g_a-${thread}`,
+        commitsAutomatically: config['auto.commit.enable'],
         topic,
         turn,
         workFailures: new WorkFailures(context.logger),

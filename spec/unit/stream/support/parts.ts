@@ -95,6 +95,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
   const stream = new MessageStream<Buffer, Buffer>({
     groupId: 'g',
     threadId: 'g_a-0',
+    commitsAutomatically: false,
     topic: 'orders',
     isolationLevel: 'read_uncommitted',
     ...queueSettings(),

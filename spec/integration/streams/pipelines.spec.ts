@@ -1,0 +1,82 @@
+import { PassThrough, Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+
+import { concatMap, from, lastValueFrom } from 'rxjs';
+
+import { ZookeeperConsumerConnector, type KafkaStream, type Message } from '../../../lib';
+import type { EmbeddedCluster } from '../../../lib/testing';
+import { startCluster } from '../../support/cluster/startCluster';
+
+const COUNT = 20;
+const STOP = new Error('the last stage has received a message');
+const sink = () => new Writable({ objectMode: true, write: (_, __, done) => done(STOP) });
+
+async function* lines(messages: AsyncIterable<Message>) {
+  for await (const { offset } of messages) yield `${offset}\n`;
+}
+
+const READ_AHEAD: Record<string, (stream: KafkaStream) => Promise<unknown>> = {
+  'a stream in a pipeline': (stream) => pipeline(stream, sink()),
+  'messages() before gzip': (stream) =>
+    pipeline(stream.messages({ until: 'end' }), lines, createGzip(), sink()),
+  'batches() in a pipeline': (stream) => pipeline(stream.batches(), sink()),
+  'a stream in RxJS': (stream) => lastValueFrom(from(stream).pipe(concatMap(() => Promise.reject(STOP)))),
+  'messages() in RxJS': (stream) =>
+    lastValueFrom(from(stream.messages()).pipe(concatMap(() => Promise.reject(STOP)))),
+  'toReadable() before a Transform': (stream) =>
+    pipeline(stream.toReadable(), new PassThrough({ objectMode: true }), sink()),
+  'toReadable() before a generator': (stream) => pipeline(stream.toReadable(), lines, sink()),
+  'an operator of toReadable()': (stream) => pipeline(stream.toReadable().map(String), sink()),
+  "toReadable()'s iterator": async (stream) => pipeline(stream.toReadable().iterator(), sink()),
+};
+
+let cluster: EmbeddedCluster;
+let groups = 0;
+
+beforeAll(async () => {
+  cluster = await startCluster({ topics: { orders: 1 } });
+  cluster.produce('orders', Array.from({ length: COUNT }, String));
+});
+
+afterAll(() => cluster.stop());
+
+function connectorWith(settings = {}) {
+  const group = { 'zookeeper.connect': cluster.zookeeperConnect, 'group.id': `g${groups++}` };
+  return new ZookeeperConsumerConnector({ ...group, ...settings }, { logger: null });
+}
+
+const streamOf = async (connector: ZookeeperConsumerConnector) =>
+  (await connector.createMessageStreams({ orders: 1 })).get('orders')?.[0] as KafkaStream;
+
+describe.each(Object.entries(READ_AHEAD))('%s', (_, read) => {
+  it('is refused with automatic commits, and the stream stays usable', async () => {
+    await using connector = connectorWith();
+    const stream = await streamOf(connector);
+    await expect(read(stream)).rejects.toMatchObject({
+      code: 'CONFIG_INVALID',
+      message: expect.stringMatching(/Use forEach.*auto\.commit\.enable=false/) as string,
+    });
+    const offsets: number[] = [];
+    await stream.forEach(({ offset }) => offsets.push(offset), { until: 'end' });
+    expect(offsets).toEqual([...Array(COUNT).keys()]);
+  });
+
+  it.each([
+    ['with manual commits', { 'auto.commit.enable': false }],
+    [
+      'without a group',
+      { 'group.membership': 'none', 'group.id': undefined, 'auto.offset.reset': 'earliest' },
+    ],
+  ])('works %s', async (_, settings) => {
+    await using connector = connectorWith(settings);
+    await expect(read(await streamOf(connector))).rejects.toBe(STOP);
+  });
+});
+
+it.each(['on', 'pipe'])("a stream's %s() names the cure", async (method) => {
+  await using connector = connectorWith();
+  const stream = await streamOf(connector);
+  expect(Reflect.get(stream, method)).toThrow(/Use forEach/);
+  expect(Object.keys(stream)).not.toContain(method);
+});
