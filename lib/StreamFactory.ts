@@ -103,7 +103,6 @@ export class StreamFactory {
         maxChunks: config.given.has('queued.max.message.chunks') ? config['queued.max.message.chunks'] : null,
         budget: consumption.budget,
         wakeFetchers: consumption.wakeFetchers,
-        isolationLevel: config['isolation.level'],
         timeoutMs: config['consumer.timeout.ms'],
         maxPollRecords: config['max.poll.records'],
         fetchBytes: config['fetch.message.max.bytes'],

@@ -116,11 +116,11 @@ export interface LoopOptions {
   /**
    * With `'end'`, the loop ends when every partition of the stream has been read up to its end offset. The end offsets
    * are looked up when the loop starts. If a partition is assigned later, its end offset is looked up when it is
-   * assigned. With `read_committed`, the end offset is the last stable offset.
+   * assigned. With `read_committed`, the loop waits for transactions that are open below the end.
    *
    * You can also pass a list of offsets, such as the result of `GroupAdmin.listOffsets`. Each listed partition is then
-   * read up to, but not including, the given offset. With `read_committed`, the loop waits for open transactions below that offset.
-   * Partitions that are not listed, or whose log ends before the given offset, are read as with `'end'`.
+   * read up to, but not including, the given offset. Partitions that are not listed, or whose log ends before the given
+   * offset, are read as with `'end'`.
    */
   until?: 'end' | readonly NextOffset[] | undefined;
 }

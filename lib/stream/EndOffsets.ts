@@ -1,14 +1,12 @@
 import { setMaxListeners } from 'node:events';
 
 import type { Cluster } from '../cluster/Cluster';
-import type { OffsetLookUp } from '../cluster/lookUpOffsets';
 import { backoff } from '../common/backoff';
 import { delay, type MonotonicMs } from '../common/delay';
 import { ConnectorError } from '../common/errors';
 import type { Logger } from '../common/logger';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { NextOffset } from '../common/types';
-import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { END_UNKNOWN, NO_END, type PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 /**
@@ -22,6 +20,8 @@ const BACKOFF = { firstMs: 100, maxMs: 2_000 };
  * longer than a leader election or a broker restart usually takes.
  */
 const WARN_AFTER_MS = 5_000;
+/** With `read_committed`, the brokers would return the start of an open transaction, and the loop would end early. */
+const HIGH_WATERMARK = { time: 'largest', isolationLevel: 'read_uncommitted' } as const;
 
 type Leaders = Pick<Cluster, 'lookUpOffsets'>;
 /**
@@ -37,7 +37,7 @@ export type ConfirmEmpty = (signal: AbortSignal) => Promise<void>;
  * partition that it is reading, they come after the end offset, and the loop does not read them.
  */
 export class EndOffsets {
-  readonly #settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel };
+  readonly #logger: Logger;
   /**
    * Returns true if no rebalance is in progress. During a rebalance, the stream may be about to get more partitions.
    */
@@ -50,17 +50,11 @@ export class EndOffsets {
   #lookUp: AbortController | null = null;
   /** The offsets that the application has listed in the `until` option, by partition key. */
   #limits: ReadonlyMap<string, number> = new Map();
-  /** The keys of the partitions whose end offset is the start of an open transaction. */
-  readonly #cutShort = new Set<string>();
   /** Whether the loop may end if the stream has no partitions. */
   #emptiness: 'unconfirmed' | 'confirmed' | { readonly error: unknown } = 'unconfirmed';
 
-  constructor(
-    settings: { readonly logger: Logger; readonly isolationLevel: IsolationLevel },
-    isSettled: () => boolean,
-    wakeLoop: () => void,
-  ) {
-    this.#settings = settings;
+  constructor(logger: Logger, isSettled: () => boolean, wakeLoop: () => void) {
+    this.#logger = logger;
     this.#isSettled = isSettled;
     this.#wakeLoop = wakeLoop;
   }
@@ -80,7 +74,6 @@ export class EndOffsets {
   /** Makes each partition stop at its current end offset, or at its offset in `limits` if that is lower. */
   set(limits: readonly NextOffset[]): void {
     this.#limits = new Map(limits.map((at) => [keyOf(at), at.nextOffset]));
-    this.#cutShort.clear();
     this.#start(new Map());
   }
 
@@ -99,7 +92,6 @@ export class EndOffsets {
     if (!this.#partitions.every((one) => one.isAtEnd || one.hasThrown || !one.isRunning)) return false;
     const failure = this.#partitions.find((one) => !one.isAtEnd && one.isRunning)?.failure ?? null;
     if (failure !== null) throw failure;
-    this.#warnOfEarlyEnds();
     return true;
   }
 
@@ -142,14 +134,13 @@ export class EndOffsets {
    * shorter if its topic is recreated, or after an unclean leader election.
    */
   async #keepEnds(cluster: Leaders, signal: AbortSignal): Promise<void> {
-    const { logger } = this.#settings;
     const warningsDueMs = new Map<PartitionTopicInfo, MonotonicMs>();
     let error: unknown;
     let warning: NodeJS.Timeout | undefined;
     const unanswered = new Set<PartitionTopicInfo>();
     const warn = (): void => {
       const names = namesOf([...unanswered]);
-      logger.warn(`a loop with until: 'end' is waiting for the end offsets of ${names}`, { error });
+      this.#logger.warn(`a loop with until: 'end' is waiting for the end offsets of ${names}`, { error });
     };
     const onOffset = (partition: PartitionTopicInfo, offset: number): void => {
       unanswered.delete(partition);
@@ -168,7 +159,7 @@ export class EndOffsets {
       unanswered.clear();
       for (const partition of this.#partitions) if (isUncertain(partition)) unanswered.add(partition);
       warning ??= setTimeout(warn, WARN_AFTER_MS);
-      await this.#lookUpEnds(cluster, [...unanswered], { signal, onOffset, onError });
+      await cluster.lookUpOffsets([...unanswered], { ...HIGH_WATERMARK, signal, onOffset, onError });
       if (unanswered.size === 0) {
         clearTimeout(warning);
         [warning, failures] = [undefined, 0];
@@ -178,62 +169,9 @@ export class EndOffsets {
     clearTimeout(warning);
   }
 
-  /** Without this warning, a job would report success although an open transaction has hidden later messages. */
-  #warnOfEarlyEnds(): void {
-    const early = this.#partitions.filter((one) => this.#cutShort.has(keyOf(one)));
-    if (early.length === 0) return;
-    this.#settings.logger.warn(
-      `a loop with until ends at an open transaction in ${namesOf(early)}, so the later messages there are left for the ` +
-        'next run. To wait for it, pass the result of admin.listOffsets as until',
-    );
-  }
-
   #limitOf(partition: PartitionTopicInfo): number {
     const { endOffset } = partition;
     return endOffset === END_UNKNOWN ? (this.#limits.get(keyOf(partition)) ?? NO_END) : endOffset;
-  }
-
-  /**
-   * Looks up how far each partition can be read. With `read_committed`, that is up to its first open transaction. But if
-   * a listed offset exists in the log, the result is the high watermark, so that the loop waits for the transaction.
-   * Otherwise a later loop that starts at the listed offset would leave a gap.
-   */
-  async #lookUpEnds(
-    cluster: Leaders,
-    partitions: readonly PartitionTopicInfo[],
-    lookUp: Pick<OffsetLookUp<PartitionTopicInfo>, 'signal' | 'onOffset' | 'onError'>,
-  ): Promise<void> {
-    const { isolationLevel } = this.#settings;
-    const isCommitted = isolationLevel === 'read_committed';
-    const readableEnds = new Map<PartitionTopicInfo, number>();
-    const highWatermarks = new Map<PartitionTopicInfo, number>();
-    const ask = (
-      some: readonly PartitionTopicInfo[],
-      level: IsolationLevel,
-      found: typeof readableEnds,
-    ): Promise<void> =>
-      cluster.lookUpOffsets(some, {
-        ...lookUp,
-        time: 'largest',
-        isolationLevel: level,
-        onOffset: (partition, offset, timestampMs) => {
-          found.set(partition, offset);
-          const readable = readableEnds.get(partition);
-          const highest = isCommitted ? highWatermarks.get(partition) : readable;
-          if (readable === undefined || highest === undefined || lookUp.signal.aborted) return;
-          const key = keyOf(partition);
-          const limit = this.#limitOf(partition);
-          const isAwaited = this.#limits.has(key) && limit <= highest;
-          if (!isAwaited && readable < Math.min(highest, limit)) this.#cutShort.add(key);
-          lookUp.onOffset(partition, isAwaited ? highest : readable, timestampMs);
-        },
-      });
-    // In parallel, so that a slow broker does not delay the second request to the others. The high watermark comes first,
-    // so that a message that is written between the two requests does not look like an open transaction.
-    await Promise.all([
-      ask(isCommitted ? partitions : [], 'read_uncommitted', highWatermarks),
-      ask(partitions, isolationLevel, readableEnds),
-    ]);
   }
 
   /** Warns once of each long wait for a transaction. `dueMs` has the time of the warning for each waiting partition. */
@@ -246,7 +184,7 @@ export class EndOffsets {
     const overdue = [...dueMs].flatMap(([partition, atMs]) => (atMs <= nowMs ? partition : []));
     if (overdue.length === 0) return;
     for (const partition of overdue) dueMs.set(partition, Infinity);
-    this.#settings.logger.warn(
+    this.#logger.warn(
       `a loop with until is waiting for an open transaction in ${namesOf(overdue)}. It continues when the producer ` +
         "commits or aborts, or after the producer's transaction.timeout.ms",
     );

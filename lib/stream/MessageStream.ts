@@ -19,7 +19,6 @@ import type {
   TopicPartition,
   Work,
 } from '../common/types';
-import type { IsolationLevel } from '../kafka/protocol/isolationLevel';
 import { BlockingQueue, type BlockingQueueSettings } from './BlockingQueue';
 import { MessageDecoder } from './decoders';
 import { EndOffsets, type ConfirmEmpty } from './EndOffsets';
@@ -42,7 +41,6 @@ const NO_LEASE: Lease = { endsAtMs: -Infinity, isValid: false, whenValid: () => 
 export interface MessageStreamSettings<K, V>
   extends StreamOptions<K, V>, LoopSettings, Omit<BlockingQueueSettings, 'wakeLoop'> {
   readonly topic: string | null;
-  readonly isolationLevel: IsolationLevel;
   /** Commits the offsets of the messages that the application has processed in this stream's partitions. */
   readonly commit: (stream: ConnectorStream) => Promise<void>;
 }
@@ -106,7 +104,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.queue = new BlockingQueue({ ...settings, wakeLoop: this.wake });
     this.decoder = new MessageDecoder(settings);
     this.#leftMessages = new LeftMessages(settings);
-    this.ends = new EndOffsets(settings, () => this.#isSettled && !this.#isLeftOut, this.wake);
+    this.ends = new EndOffsets(settings.logger, () => this.#isSettled && !this.#isLeftOut, this.wake);
     if (settings.commitsAutomatically) refusePipelines(this);
   }
 

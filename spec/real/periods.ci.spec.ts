@@ -66,16 +66,44 @@ describe('with read_committed, a loop with until', () => {
     expect(values).toEqual(['a', 'c']);
   });
 
-  it("does not wait with 'end', for an unlisted partition, or for a limit before the transaction or beyond the log", async () => {
+  it("waits with 'end', for an unlisted partition, and for a limit beyond the log", async () => {
+    const topic = await withOpenTransaction();
+    const at = (nextOffset: number, partition = 0) => ({ topic, partition, nextOffset });
+    await using first = await scene.member(topic);
+    await using second = await scene.member(topic, { group: 'second' });
+    await using third = await scene.member(topic, { group: 'third' });
+    const reading = Promise.all([read(first, 'end'), read(second, [at(3, 1)]), read(third, [at(50)])]);
+    const hasWarned = ({ logged }: LocalMember): boolean =>
+      logged.warnings.some((text) => text.includes('waiting for an open transaction'));
+    await waitFor(() => [first, second, third].every(hasWarned), { description: 'the warnings' }).finally(
+      () => producer.commit(),
+    );
+    expect(await reading).toEqual(['abcd', 'abcd', 'abcd']);
+  });
+
+  it('does not wait for a limit before the transaction', async () => {
     const topic = await withOpenTransaction();
     await using member = await scene.member(topic, { properties: COMMITTED });
-    const at = (nextOffset: number, partition = 0) => ({ topic, partition, nextOffset });
-    for (const until of ['end', [at(3, 1)], [at(1)], [at(5)]] as const) {
-      await member.connector.seek(at(0));
-      expect(await read(member, until)).toBe('a');
-    }
+    expect(await read(member, [{ topic, partition: 0, nextOffset: 1 }])).toBe('a');
     await producer.abort();
   });
+});
+
+it('a seek to a time passes an older transaction that is still open', async () => {
+  const topic = await scene.newTopic();
+  const startMs = Date.now() - 60_000;
+  await producer.begin();
+  await producer.send(topic, 0, [{ value: 'a', timestamp: startMs }]);
+  const outside = await scene.producer();
+  await outside.send(topic, 0, [
+    { value: 'b', timestamp: startMs + 1_000 },
+    { value: 'c', timestamp: startMs + 2_000 },
+  ]);
+  await using member = await scene.member(topic);
+  await member.connector.seek({ topic, partition: 0, nextOffset: new Date(startMs + 1_500) });
+  expect(member.connector.ownedPartitions()).toMatchObject([{ nextOffset: 2 }]);
+  await producer.commit();
+  expect(await read(member, 'end')).toBe('c');
 });
 
 it('the guide reads a whole period, although a transaction marker matches the time of its end', async () => {

@@ -164,7 +164,7 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     }
   });
 
-  it("end a loop with until: 'end' at the last stable offset, and do not keep it waiting at a marker", async () => {
+  it("keep a loop with until: 'end' waiting while they are open, but not at a marker", async () => {
     const topic = await scene.newTopic();
     await outside.send(topic, 0, values('before', 1));
     await first.begin();
@@ -176,9 +176,12 @@ describe.each(['0.11.0.3', '2.8.2', '3.9.1'])('transactions of Kafka %s', (kafka
     await using member = await scene.member(topic);
     const stream = member.stream();
     const seen: Message[] = [];
-    for await (const message of stream.messages({ until: 'end' })) seen.push(message);
+    const reading = stream.forEach((message) => seen.push(message), { until: 'end' });
+    await waitFor(() => member.logged.warnings.length > 0, { description: 'the warning' });
     expect(namesOf(seen)).toEqual(['before 0']);
     await first.commit();
+    await reading;
+    expect(namesOf(seen)).toEqual(['before 0', 'open 0']);
     await scene.untilEnd(topic, 5);
     await waitFor(() => member.connector.ownedPartitions()[0]?.highWatermark === 5, {
       description: 'a fetch',

@@ -7,6 +7,7 @@ import { MemberUnderTest, Reader } from '../fetch/support/MemberUnderTest';
 import { clusterOf } from '../fetch/support/parts';
 import { ScriptedBroker } from '../fetch/support/ScriptedBroker';
 import { SkippingClock } from '../fetch/support/SkippingClock';
+import { isPending } from '../stream/support/parts';
 
 // The embedded brokers have no transactions. spec/real/transactions.spec.ts checks both warnings on real ones.
 
@@ -117,24 +118,23 @@ describe('an open transaction', () => {
   });
 });
 
-describe("a loop with until: 'end'", () => {
-  const ENDS_EARLY = expect.stringMatching(/ends at an open transaction in orders\/0/) as string;
-
-  it.each([
-    { does: 'warns once if it ends at an open transaction', isOpen: true, stored: 0, read: [0] },
-    { does: 'warns if it starts at an open transaction', isOpen: true, stored: 1, read: [] },
-    { does: 'does not warn if it ends at the end of the log', isOpen: false, stored: 0, read: [0] },
-  ])('$does', async ({ isOpen, stored, read }) => {
-    await using broker = await ScriptedBroker.start({ kafka: '2.4' });
-    broker.produce('orders', 0, 'before');
-    if (isOpen) beginTransaction(broker);
-    // With nothing to read, the loop ends before the first fetch does.
-    const settings = { 'fetch.wait.max.ms': 20_000 };
-    await using member = new MemberUnderTest(clusterOf([broker]), { settings });
-    member.store.stored.set('orders/0', stored);
-    await member.claim([0]);
-    const offsets: number[] = [];
-    await member.stream.forEach(({ offset }) => void offsets.push(offset), { until: 'end' });
-    expect([offsets, member.warnings]).toEqual([read, isOpen ? [ENDS_EARLY] : []]);
+it("a loop with until: 'end' waits for a transaction that is open below the end, and says so", async () => {
+  using clock = new SkippingClock();
+  await using broker = await brokerInTransaction();
+  await using member = new MemberUnderTest(clusterOf([broker]));
+  await member.claim([0]);
+  const offsets: number[] = [];
+  const reading = member.stream.forEach(({ offset }) => void offsets.push(offset), { until: 'end' });
+  await until('the first message', () => offsets.length === 1);
+  await until('the warning', () => {
+    clock.skip(500);
+    return member.warnings.length > 0;
   });
+  expect(member.warnings).toEqual([expect.stringMatching(/waiting for an open transaction in orders\/0/)]);
+  expect(await isPending(reading)).toBe(true);
+
+  Object.assign(broker.log('orders', 0), { lastStableOffset: null, end: 1 });
+  broker.produce('orders', 0, 'committed', 'committed', 'later');
+  await reading;
+  expect(offsets).toEqual([0, 1, 2]);
 });

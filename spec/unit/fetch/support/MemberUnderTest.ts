@@ -107,7 +107,6 @@ export class MemberUnderTest implements AsyncDisposable {
         commit: (own) => this.positions.commitAll(own),
         budget: this.consumption.budget,
         wakeFetchers: this.consumption.wakeFetchers,
-        isolationLevel: config['isolation.level'],
         maxChunks: config['queued.max.message.chunks'],
         timeoutMs: -1,
         onFailure: () => undefined,

@@ -97,7 +97,6 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     threadId: 'g_a-0',
     commitsAutomatically: false,
     topic: 'orders',
-    isolationLevel: 'read_uncommitted',
     ...queueSettings(),
     timeoutMs: -1,
     maxPollRecords: 1000,
