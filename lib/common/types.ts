@@ -121,6 +121,8 @@ export interface LoopOptions {
    * You can also pass a list of offsets, such as the result of `GroupAdmin.listOffsets`. Each listed partition is then
    * read up to, but not including, the given offset. Partitions that are not listed, or whose log ends before the given
    * offset, are read as with `'end'`.
+   *
+   * If a shutdown leaves the loop unfinished, it rejects with CONNECTOR_CLOSED.
    */
   until?: 'end' | readonly NextOffset[] | undefined;
 }
@@ -305,7 +307,7 @@ export interface KafkaStream<K = Buffer, V = Buffer> extends AsyncIterable<Messa
    * Calls `work` for each message, with up to `concurrency` calls at a time. Committed offsets never go beyond a
    * partition's oldest unfinished message, so a crash may cause messages to be repeated, but never to be lost.
    *
-   * The promise resolves on `shutdown()`, when `signal` is aborted, or when the end set by `until` is reached. If the
+   * The promise resolves when `signal` is aborted, at the end set by `until`, or without `until` on `shutdown()`. If the
    * last attempt for a message fails and there is no `onFailure`, the promise rejects after the running calls have
    * finished, and the next loop starts with the failed message.
    */

@@ -52,11 +52,17 @@ export class EndOffsets {
   #limits: ReadonlyMap<string, number> = new Map();
   /** Whether the loop may end if the stream has no partitions. */
   #emptiness: 'unconfirmed' | 'confirmed' | { readonly error: unknown } = 'unconfirmed';
+  #wereProcessed = false;
 
   constructor(logger: Logger, isSettled: () => boolean, wakeLoop: () => void) {
     this.#logger = logger;
     this.#isSettled = isSettled;
     this.#wakeLoop = wakeLoop;
+  }
+
+  /** True if the running loop had processed everything up to its end offsets when the stream was closed. */
+  get wereProcessed(): boolean {
+    return this.#wereProcessed;
   }
 
   /**
@@ -74,6 +80,7 @@ export class EndOffsets {
   /** Makes each partition stop at its current end offset, or at its offset in `limits` if that is lower. */
   set(limits: readonly NextOffset[]): void {
     this.#limits = new Map(limits.map((at) => [keyOf(at), at.nextOffset]));
+    this.#wereProcessed = false;
     this.#start(new Map());
   }
 
@@ -93,6 +100,13 @@ export class EndOffsets {
     const failure = this.#partitions.find((one) => !one.isAtEnd && one.isRunning)?.failure ?? null;
     if (failure !== null) throw failure;
     return true;
+  }
+
+  /** Called when the stream is closed. A loop that is still running without partitions may have been about to get some. */
+  close(): void {
+    const partitions = this.#partitions;
+    this.#wereProcessed ||= partitions.length > 0 && partitions.every((one) => one.isProcessedToEnd);
+    this.clear();
   }
 
   /** Removes the end offsets, so that the partitions are read without a limit again. */

@@ -52,6 +52,9 @@ export interface LoopSettings {
  */
 export type Activity = 'idle' | 'exclusive' | 'concurrent';
 
+/** Why a stream was closed: its topic was removed, the connector was shut down, or an error has ended the connector. */
+export type CloseReason = 'removal' | 'shutdown' | ConnectorError;
+
 /** The part of a stream that its loops use. */
 export interface LoopSource<K, V> {
   readonly settings: LoopSettings;
@@ -63,8 +66,8 @@ export interface LoopSource<K, V> {
   readonly isPaused: boolean;
   /** True if the stream has lost its partitions after `max.poll.interval.ms`. */
   readonly isLeftOut: boolean;
-  /** Null until the stream is closed. `failure` is the error that closed it, or null after a normal shutdown. */
-  readonly closed: { readonly failure: ConnectorError | null } | null;
+  /** Null until the stream is closed. */
+  readonly closed: CloseReason | null;
   readonly wake: () => void;
   /**
    * Registers the loop as the stream's running loop. It gets the message at which the last loop was left, if any.
@@ -224,6 +227,19 @@ export abstract class Loop<K, V> {
       this.source.settings.onFailure(partition, error as ConnectorError);
       throw error;
     }
+  }
+
+  /** Returns the error with which the loop must end because its stream is closed, or null if there is none. */
+  protected closingError(): ConnectorError | null {
+    const { closed, ends, settings } = this.source;
+    if (closed === 'removal') return null;
+    if (closed !== 'shutdown') return closed;
+    if (this.#until === undefined || this.isAborted || ends.wereProcessed) return null;
+    return new ConnectorError(
+      'CONNECTOR_CLOSED',
+      `the connector shut down before the loop with until of ${settings.threadId} had reached its end. To stop such a ` +
+        'loop without an error, abort its signal',
+    );
   }
 
   protected get isAborted(): boolean {

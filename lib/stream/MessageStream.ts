@@ -2,7 +2,6 @@ import type { Readable } from 'node:stream';
 
 import type { Cluster } from '../cluster/Cluster';
 import type { MonotonicMs } from '../common/delay';
-import type { ConnectorError } from '../common/errors';
 import type { Lease } from '../common/lease';
 import { keyOf } from '../common/partitionNames';
 import { tracers, type WorkTrace } from '../common/tracing';
@@ -28,7 +27,14 @@ import { markingWork } from './forEach/markingWork';
 import { batchPlan, messagePlan } from './forEach/plans';
 import type { TaskPlace } from './forEach/SlowTasks';
 import { LeftMessages } from './LeftMessages';
-import { streamBusy, type Activity, type Loop, type LoopSettings, type LoopSource } from './Loop';
+import {
+  streamBusy,
+  type Activity,
+  type CloseReason,
+  type Loop,
+  type LoopSettings,
+  type LoopSource,
+} from './Loop';
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
 import { PullLoop } from './PullLoop';
@@ -95,7 +101,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
    * application. The connector sets this field.
    */
   isWithheld = false;
-  #closed: LoopSource<K, V>['closed'] = null;
+  #closed: CloseReason | null = null;
 
   constructor(settings: MessageStreamSettings<K, V>) {
     this.settings = settings;
@@ -183,7 +189,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return this.#isPaused;
   }
 
-  get closed(): LoopSource<K, V>['closed'] {
+  get closed(): CloseReason | null {
     return this.#closed;
   }
 
@@ -364,10 +370,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.#loop?.interrupt?.(which, why, advice);
   }
 
-  /** Ends the running loop, and makes all future loops end at once. If `failure` is given, the loops throw it. */
-  close(failure: ConnectorError | null = null): void {
-    this.#closed = { failure: this.#closed?.failure ?? failure };
-    this.ends.clear();
+  /** Ends the running loop, and makes all future loops end at once. The reason decides whether they throw. */
+  close(reason: CloseReason = 'removal'): void {
+    this.#closed ??= reason;
+    this.ends.close();
     this.wake();
     this.checkDrain();
   }

@@ -129,7 +129,8 @@ export class PullLoop<K, V, Item extends Message<K, V> | MessageBatch<K, V>>
     const { source } = this;
     try {
       while (this.#state === 'running') {
-        if (source.closed?.failure) throw source.closed.failure;
+        const error = this.closingError();
+        if (error !== null) throw error;
         if (source.closed !== null || this.isAborted) break;
         if (!this.isWoken) {
           if (!this.waitsForTurn && source.ends.areReached()) break;

@@ -219,6 +219,59 @@ describe('the programs on the pages', () => {
     });
   });
 
+  describe('at SIGTERM in the middle of a backlog', () => {
+    const COUNT = 500;
+    const SLOW = 'await new Promise((go) => setTimeout(go, 50));';
+
+    beforeAll(() => {
+      cluster.createTopic('backlog', { partitions: 1 });
+      const messages = Array.from({ length: COUNT }, (_, n) => ({ key: `k${n}`, value: `message ${n}` }));
+      cluster.produce('backlog', messages);
+    });
+
+    async function interrupt(
+      group: string,
+      code: string,
+    ): Promise<{ exitCode: number | null; output: string }> {
+      const { home, file } = await save({
+        group,
+        code: code.replace(/\b(orders|images|prices)\b/g, 'backlog'),
+      });
+      await using node = new NodeProcess([file], home);
+      await node.untilPrinted('message 2');
+      node.child.kill('SIGTERM');
+      const exitCode = await node.exitCode();
+      expect(node.output).not.toContain(`message ${COUNT - 1}`);
+      return { exitCode, output: node.output };
+    }
+
+    it('exit with 1 if they are a job', async () => {
+      const job = (await programsOf('docs/guide/committing.md')).find(({ code }) =>
+        code.includes("until: 'end'"),
+      );
+      const code = job?.code.replace('console.log(value);', `{ console.log(value); ${SLOW} }`) ?? '';
+      expect((await interrupt('job', code)).exitCode).toBe(1);
+    });
+
+    it('exit with 0 if they are a service', async () => {
+      const [service = ''] = await blocksOf('docs/guide/production.md');
+      const code = service.replace('thumbnails', 'service').replace('await sleep(5_000);', SLOW);
+      expect((await interrupt('service', code)).exitCode).toBe(0);
+    });
+
+    it('exit with 0 if they fill the cache of the recipe, which is then not ready', async () => {
+      const recipe =
+        (await blocksOf('docs/guide/recipes.md')).find((code) => code.includes('onReady(cache)')) ?? '';
+      const code = `import { ZookeeperConsumerConnector, decoders } from 'zookeeper-consumer-connector';
+        const settings = { 'bootstrap.servers': '${BROKER_ADDRESS}' };
+        const onReady = () => console.log('ready');
+        process.on('SIGTERM', () => connector.shutdown());
+        ${recipe.replaceAll('forEach(apply', `forEach(async (one) => { console.log(one.value); ${SLOW} apply(one); }`)}`;
+      const { exitCode, output } = await interrupt('cache', code);
+      expect([exitCode, output.includes('ready')]).toEqual([0, false]);
+    });
+  });
+
   it('run the work in threads, if they are from the guide to processing', async () => {
     const blocks = await blocksOf('docs/guide/processing.md');
     const at = blocks.findIndex((code) => code.includes('forEachInThread('));
