@@ -1,3 +1,4 @@
+import type { MonotonicMs } from '../../common/delay';
 import type { ConnectorError } from '../../common/errors';
 import type { Message } from '../../common/types';
 import type { Alarm } from '../Alarm';
@@ -10,6 +11,9 @@ import { KeyOrder } from './KeyOrder';
 import type { Schedule } from './plans';
 import { ReturnedTasks, type ReturnedTotal } from './ReturnedTasks';
 import { Task, type Outcome, type TaskContext } from './Task';
+
+/** For how long a drain still starts the retries of overtaken tasks. An outage delays the drain by about this much. */
+const DRAIN_RETRIES_MS = 2_000;
 
 const STATE_AFTER = {
   done: 'done',
@@ -74,6 +78,8 @@ export class PartitionWork {
   #startedIndex = -1;
   /** The lowest index of any task that has failed or was interrupted. Infinity if there is no such task. */
   #unfinishedIndex = Infinity;
+  /** The time after which the current drain starts no retries. Null before a drain. */
+  #retriesEndMs: MonotonicMs | null = null;
 
   constructor(partition: PartitionTopicInfo, source: WorkSource) {
     this.#partition = partition;
@@ -188,7 +194,8 @@ export class PartitionWork {
     const partition = this.#partition;
     if (task?.isVoid === true || partition.reader.jumps !== this.#jumps) return false;
     // A pause does not hold up the retries of a running task.
-    if (task?.state === 'running' && task.attempt > 1) return task.mayRetry && this.#isOpen();
+    if (task?.state === 'running' && task.attempt > 1)
+      return task.mayRetry && (this.#isOpen() || this.#holdsUpCommit(task));
     if (loop.holdsBack || partition.isPaused) return false;
     if (this.#isOpen() && !loop.isFailing) return !partition.isHeld;
     // A failing loop goes on only in the partition of the failed message, so that the next loop can begin there.
@@ -216,10 +223,7 @@ export class PartitionWork {
     task.state = 'running';
     task.slot = this.#running.push(task) - 1;
     if (task.index > this.#startedIndex) this.#startedIndex = task.index;
-    if (!this.#isOpen()) {
-      task.endRetries();
-      task.drain();
-    }
+    if (!this.#isOpen()) this.#drainTask(task);
     return task;
   }
 
@@ -292,13 +296,13 @@ export class PartitionWork {
   }
 
   /**
-   * Asks the running tasks to finish soon, because the partition is being stopped or the loop was aborted. Cancels their
+   * Asks the running tasks to finish soon, because the partition is being stopped or the loop was aborted. Limits their
    * retries, aborts their `draining` signals, and cancels asynchronous decoding whose result would not be used.
    */
   drain(): void {
-    this.endRetries();
+    this.#retriesEndMs ??= performance.now() + DRAIN_RETRIES_MS;
     for (const task of this.#running) {
-      task.drain();
+      this.#drainTask(task);
       if (!this.mayStart(task)) task.decoding?.cancel();
     }
   }
@@ -344,6 +348,21 @@ export class PartitionWork {
     // Put the unfinished messages back into the reader. Skip this if a rebalance has stopped the partition, because the
     // messages will then be fetched again.
     if (this.#isOpen()) reader.unread(this.#unfinished().flatMap(({ messages }) => messages));
+  }
+
+  #drainTask(task: Task): void {
+    task.drain();
+    if (this.#retriesEndMs !== null && this.#holdsUpCommit(task)) task.endRetriesAt(this.#retriesEndMs);
+    else task.endRetries();
+  }
+
+  /**
+   * Returns true if giving up the task in this drain would repeat the messages that have overtaken it. A callback that
+   * watches `draining` has asked to be stopped, so it does not count.
+   */
+  #holdsUpCommit(task: Task): boolean {
+    const mayCommit = this.#partition.state === 'draining' && !this.#source.loop.holdsBack;
+    return mayCommit && task.index < this.#overtakenBelow && !task.mayHaveStopped;
   }
 
   #takeReturned(): Task | undefined {
@@ -452,7 +471,7 @@ export class PartitionWork {
     this.#returned.clear();
     this.#oldest = this.#newest = null;
     this.#unfinishedIndex = Infinity;
-    this.#nextOffset = null;
+    this.#nextOffset = this.#retriesEndMs = null;
     this.#jumps = this.#partition.reader.jumps;
     this.#partition.reader.markWorkEnd(null);
   }

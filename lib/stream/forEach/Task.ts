@@ -1,4 +1,4 @@
-import { delay } from '../../common/delay';
+import { delay, type MonotonicMs } from '../../common/delay';
 import type { ConnectorError } from '../../common/errors';
 import type { AttemptContext, Message, WorkContext } from '../../common/types';
 import type { Decoding } from '../Decoding';
@@ -77,6 +77,9 @@ export class Task {
   /** False once retries have been cancelled, for example by a rebalance. */
   #mayRetry = true;
   #retryWait: AbortController | null = null;
+  /** When the latest retry is due, and the time after which none may be. */
+  #retryDueMs: MonotonicMs = 0;
+  #retriesEndMs: MonotonicMs | null = null;
   /**
    * Controls the `signal` that the callback receives. It is created lazily, because creating an AbortController costs
    * more than all other work for a message.
@@ -213,9 +216,17 @@ export class Task {
    */
   async waitForRetry(ms: number): Promise<boolean> {
     this.waitsForRetry = true;
+    this.#retryDueMs = performance.now() + ms;
+    if (this.#retriesEndMs !== null) this.endRetriesAt(this.#retriesEndMs);
     if (this.#mayRetry) await delay(ms, this.retriesEnded);
     this.waitsForRetry = false;
     return this.#mayRetry;
+  }
+
+  /** Cancels the retries as soon as one is due after this time. */
+  endRetriesAt(endMs: MonotonicMs): void {
+    this.#retriesEndMs = endMs;
+    if (this.#retryDueMs > endMs) this.endRetries();
   }
 
   endRetries(): void {

@@ -13,6 +13,8 @@ export interface FailedAttempt {
   readonly failedCount: number;
   /** True if the callback had been told to stop, or if a seek has made its messages stale. */
   readonly isCancelled: boolean;
+  /** True if a cancelled call may be retried even so, because later messages have overtaken its own. */
+  readonly mayRetry: boolean;
 }
 
 export interface FailureOptions {
@@ -38,11 +40,11 @@ export type Reaction =
  * @throws what `retryDelayMs` throws, or ConnectorError CONFIG_INVALID if it returns neither a number nor null
  */
 export function afterFailure(
-  { error, thrownBy, attempt, failedCount, isCancelled }: FailedAttempt,
+  { error, thrownBy, attempt, failedCount, isCancelled, mayRetry }: FailedAttempt,
   { retries, retryDelayMs, onFailure }: FailureOptions,
 ): Reaction {
-  const lastResort = onFailure === undefined ? 'reject' : 'giveUp';
-  if (isCancelled) return { action: 'ignore' };
+  if (isCancelled && (!mayRetry || failedCount === 0)) return { action: 'ignore' };
+  const lastResort = isCancelled ? 'ignore' : onFailure === undefined ? 'reject' : 'giveUp';
   if (failedCount === 0) return { action: onFailure === undefined && retries === 0 ? 'reject' : 'warn' };
   // A plain decoder is not retried. One that is set up wrongly would send every message to `onFailure`.
   if (thrownBy === 'decoder' && !mayBeOutage(error))

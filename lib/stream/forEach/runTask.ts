@@ -95,9 +95,12 @@ class Attempts<Item, Raw> {
     const task = this.#task;
     this.#recordFailure(error);
     const thrownBy = this.#item === undefined ? 'decoder' : 'callback';
-    const { attempt, isCancelled } = task;
+    const { attempt, isCancelled, mayRetry } = task;
     const failedCount = this.#count;
-    const reaction = afterFailure({ error, thrownBy, attempt, failedCount, isCancelled }, this.#plan);
+    const reaction = afterFailure(
+      { error, thrownBy, attempt, failedCount, isCancelled, mayRetry },
+      this.#plan,
+    );
     switch (reaction.action) {
       case 'ignore':
         this.#logIgnored();

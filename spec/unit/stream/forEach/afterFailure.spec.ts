@@ -7,7 +7,14 @@ import {
 } from '../../../../lib/stream/forEach/afterFailure';
 
 const error = new Error('broken');
-const FAILED: FailedAttempt = { error, thrownBy: 'callback', attempt: 1, failedCount: 1, isCancelled: false };
+const FAILED: FailedAttempt = {
+  error,
+  thrownBy: 'callback',
+  attempt: 1,
+  failedCount: 1,
+  isCancelled: false,
+  mayRetry: false,
+};
 const DEFAULTS: FailureOptions = {
   retries: 0,
   retryDelayMs: (_, attempt) => 100 * attempt,
@@ -15,6 +22,7 @@ const DEFAULTS: FailureOptions = {
 };
 const onFailure = (): void => undefined;
 const BOTH = { retries: 2, onFailure };
+const OVERTAKEN = { isCancelled: true, mayRetry: true };
 
 describe('afterFailure', () => {
   // A number stands for a retry after so many milliseconds.
@@ -37,6 +45,9 @@ describe('afterFailure', () => {
     ['a fully marked batch with retries', 'warn', { failedCount: 0 }, { retries: 1 }],
     ['a fully marked batch with onFailure', 'warn', { failedCount: 0 }, { onFailure }],
     ['a cancelled call', 'ignore', { isCancelled: true }, BOTH],
+    ['a cancelled call that others have overtaken', 100, OVERTAKEN, BOTH],
+    ['its last attempt with onFailure', 'ignore', { ...OVERTAKEN, attempt: 3 }, BOTH],
+    ['its last attempt without onFailure', 'ignore', OVERTAKEN, {}],
     ['a cancelled decoder', 'ignore', { isCancelled: true, thrownBy: 'decoder' }, BOTH],
     ['a cancelled, fully marked batch', 'ignore', { isCancelled: true, failedCount: 0 }, {}],
   ])('given %s, chooses the action or retry delay %s', (_, expected, failed, options) => {
