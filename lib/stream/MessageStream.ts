@@ -82,6 +82,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
    */
   #inProgress: PartitionTopicInfo | null = null;
   #inProgressOffset = 0;
+  /** True if drains no longer wait for that message or batch (see `giveUpMessage`). */
+  #isGivenUp = false;
   /** Called when the running loop has processed that message or batch (see `whenProcessed`). */
   #onProcessed: (() => void) | null = null;
   readonly #leftMessages: LeftMessages;
@@ -224,12 +226,13 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   delivered(partition: PartitionTopicInfo, nextOffset: number): void {
     this.#inProgress = partition;
     this.#inProgressOffset = nextOffset - 1;
+    this.#isGivenUp = false;
   }
 
   checkDrain(): void {
     if (this.#drain === null) return;
     const { which, resolve } = this.#drain;
-    const partition = this.inProgress?.partition;
+    const partition = this.awaitedMessage?.partition;
     const isBusy = (partition !== undefined && which(partition)) || this.#loop?.isWorkingOn?.(which) === true;
     if (isBusy && this.#closed === null) return;
     this.#drain = null;
@@ -289,6 +292,16 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   get inProgress(): { readonly partition: PartitionTopicInfo; readonly offset: number } | null {
     const partition = this.#loop === null ? null : this.#inProgress;
     return partition && { partition, offset: this.#inProgressOffset };
+  }
+
+  /** The message that is `inProgress`, if a drain must wait for it. */
+  get awaitedMessage(): typeof this.inProgress {
+    return this.#isGivenUp ? null : this.inProgress;
+  }
+
+  /** Lets later drains go ahead without the message that is `inProgress`. */
+  giveUpMessage(): void {
+    this.#isGivenUp = true;
   }
 
   /**
