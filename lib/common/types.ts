@@ -232,10 +232,10 @@ export interface ForEachOptions<Item = Message, Raw = Message> extends LoopOptio
    */
   retries?: number | undefined;
   /**
-   * Returns the delay in milliseconds before the next retry, replacing the default backoff, or null to stop retrying.
+   * Returns the delay in milliseconds before the next retry, undefined for the default delay, or null to stop retrying.
    * It requires `retries`, and is called only while retries remain. If it throws, the loop rejects with that error.
    */
-  retryDelayMs?: ((error: unknown, attempt: number) => number | null) | undefined;
+  retryDelayMs?: ((error: unknown, attempt: number) => number | null | undefined) | undefined;
   /**
    * Called when the last attempt to process a message has failed. It is also called, with the undecoded message, if a
    * decoder throws. If this function resolves, the message counts as processed. If it throws, the loop rejects with

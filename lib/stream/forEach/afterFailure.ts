@@ -56,6 +56,6 @@ export function afterFailure(
 function checkedDelay(ms: unknown, error: unknown): number {
   // Cap the delay, because Node fires a timer of more than MAX_INT milliseconds immediately.
   if (typeof ms === 'number' && !Number.isNaN(ms)) return Math.min(Math.max(ms, 0), MAX_INT);
-  const text = `retryDelayMs must return a number or null, not ${catchIfPromise(ms) ? 'a promise' : shownValue(ms)}. The work had failed with: ${shortened(errorText(error))}`;
+  const text = `retryDelayMs must return a number, null or undefined, not ${catchIfPromise(ms) ? 'a promise' : shownValue(ms)}. The work had failed with: ${shortened(errorText(error))}`;
   throw wrongArguments([text], error);
 }

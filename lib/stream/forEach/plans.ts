@@ -205,7 +205,10 @@ function withDefaults<Item, Raw>(
   options: ForEachOptions<Item, Raw>,
 ): Pick<Plan<Item, Raw>, 'concurrency' | 'order' | 'retries' | 'retryDelayMs' | 'onFailure' | 'notBefore'> {
   const { concurrency = 1, order = 'partition', retries = 0, onFailure, notBefore } = options;
-  const retryDelayMs = options.retryDelayMs ?? ((_, attempt) => backoff(attempt - 1, RETRY_BACKOFF));
+  const retryDelayMs = (error: unknown, attempt: number): number | null => {
+    const chosen = options.retryDelayMs?.(error, attempt);
+    return chosen === undefined ? backoff(attempt - 1, RETRY_BACKOFF) : chosen;
+  };
   return { concurrency, order, retries, retryDelayMs, onFailure, notBefore };
 }
 

@@ -56,7 +56,7 @@ describe('afterFailure', () => {
     );
   });
 
-  it.each([undefined, NaN, '5'])('refuses the delay %p, and names the original error', (ms) => {
+  it.each([false, NaN, '5'])('refuses the delay %p, and names the original error', (ms) => {
     expect(() => afterFailure(FAILED, { ...BOTH, retryDelayMs: () => ms })).toThrow(
       /must return a number.*broken/,
     );

@@ -37,6 +37,18 @@ describe.each(['forEach', 'forEachBatch'] as const)('retryDelayMs of %s', (loop)
     expect(retryDelayMs.mock.calls).toEqual([1, 2].map((attempt) => [ERROR, attempt]));
   });
 
+  it('keeps the default delay by returning undefined', async () => {
+    const timesMs: number[] = [];
+    const retryDelayMs = (_: unknown, attempt: number): null | undefined => {
+      timesMs.push(Date.now());
+      return attempt < 4 ? undefined : null;
+    };
+    expect((await play({ retries: Infinity, retryDelayMs })).error).toBe(ERROR);
+    const delaysMs = timesMs.slice(1).map((ms, at) => ms - (timesMs[at] ?? 0));
+    // The delays have up to 20% jitter.
+    expect(delaysMs.map((ms) => 100 * 2 ** Math.round(Math.log2(ms / 100)))).toEqual([100, 200, 400]);
+  });
+
   it('stops the retries by returning null', async () => {
     const onFailure = jest.fn();
     const { calls } = await play({
@@ -53,8 +65,7 @@ describe.each(['forEach', 'forEachBatch'] as const)('retryDelayMs of %s', (loop)
   });
 
   it.each<[string, object, RegExp]>([
-    ['returns nothing', { retryDelayMs: () => undefined }, /a number or null.*no database/],
-    ['returns NaN', { retryDelayMs: () => NaN }, /a number or null/],
+    ['returns NaN', { retryDelayMs: () => NaN }, /a number, null or undefined.*no database/],
     ['throws', { retryDelayMs: () => BigInt('x') }, /SyntaxError/],
     ['is a number', { retryDelayMs: 5 }, /must be a function/],
     ['rejects', { retryDelayMs: () => Promise.reject(ERROR) as never }, /not a promise/],
