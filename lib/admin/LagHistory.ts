@@ -1,8 +1,9 @@
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
-import { worstFirst, type Reading, type Readings } from './describe';
+import { isListComplete, type Reading, type Readings } from './describe';
 import { judge, type Judgement, type PartitionSample } from './judge';
 import type { GroupDescription, PartitionDescription } from './types';
+import { worstFirst } from './worstFirst';
 
 /**
  * The period over which the lag trend is measured. It must span several commits, because the lag always grows between
@@ -54,7 +55,7 @@ export class LagHistory {
 
   ofAll<All extends Readings>(all: All, atMs: number): All {
     const reports = all.reports.map((one) => this.#add(one, atMs));
-    const keptMs = all.unlisted.length > 0 ? OUTAGE_MS : 0;
+    const keptMs = isListComplete(all) ? 0 : OUTAGE_MS;
     for (const [group, past] of this.#groups) if (atMs - past.atMs > keptMs) this.#groups.delete(group);
     return { ...all, reports: reports.sort((a, b) => worstFirst(a.description, b.description)) };
   }
@@ -63,7 +64,7 @@ export class LagHistory {
     const { description } = reading;
     const { group, state, members, lag, countedPartitions } = description;
     const past = this.#groups.get(group);
-    const hasMembers = members > 0;
+    const hasMembers = (members ?? 0) > 0;
     const unsubscribed = reading.unsubscribed ?? (state === 'Empty' ? [] : (past?.unsubscribed ?? []));
     // Find the committed offset that the members actually use in each partition. A partition is listed twice if
     // ZooKeeper and Kafka hold different offsets, and the members use the first of the two. Skip offsets with the flag

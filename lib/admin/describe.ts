@@ -8,6 +8,7 @@ import { TOPIC_AUTHORIZATION_FAILED } from '../kafka/protocol/errorCodes';
 import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { logBounds, unknownTopic, type LogBounds } from './cluster/logOffsets';
 import { messageTimes, type MessageTime } from './cluster/messageTimes';
+import { areMembersKnown, gapsOf, isKindKnown, isPartial } from './groups/gaps';
 import { hasMoved, isUnderWay, phaseOf } from './groups/migrationState';
 import { warnOfOffsetsTopic } from './groups/offsetsTopicHint';
 import {
@@ -27,7 +28,6 @@ import {
   warnOfWaitingMembers,
   type GroupRecord,
 } from './groups/readGroups';
-import { VERDICTS } from './judge';
 import type {
   GroupDescription,
   GroupFilter,
@@ -37,6 +37,7 @@ import type {
   PartitionDescription,
   PartitionMark,
 } from './types';
+import { worstFirst } from './worstFirst';
 
 /**
  * The tolerated clock skew. If a message's timestamp is further in the future than this, its age is reported as
@@ -111,8 +112,13 @@ export async function readList(access: ClusterAccess, { group, topic }: GroupFil
   return { ...gaps, reports: records.map(describe) };
 }
 
-export function listOf({ reports, errors }: Readings): GroupList {
-  return { groups: reports.map(({ description }) => summaryOf(description)).sort(worstFirst), errors };
+export function isListComplete({ unlisted }: Readings): boolean {
+  return unlisted.length === 0;
+}
+
+export function listOf(readings: Readings): GroupList {
+  const groups = readings.reports.map(({ description }) => summaryOf(description)).sort(worstFirst);
+  return { groups, isComplete: isListComplete(readings), errors: readings.errors };
 }
 
 /** Reduces a full description to the fields that `listGroups` returns. */
@@ -166,13 +172,14 @@ export async function describeAll(
     if (topic === undefined || entries.length > 0) shown.set(record, entries.sort(byPartition));
   }
   const logs = await readLogs(access, [...shown.values()].flat());
+  // If ZooKeeper or Kafka could not be read for a group, some of the group's topics may be unknown. The topic filter may
+  // then have dropped that group by mistake. So also report each store that could not be read for a dropped group.
+  const dropped = records.filter((one) => !shown.has(one)).flatMap(gapsOf);
+  const hasOnlyGroup = group !== undefined && shown.size > 0;
   return {
     records: [...shown.keys()],
     describe: (record) => readingOf(record, shown.get(record) ?? [], logs),
-    // If ZooKeeper or Kafka could not be read for a group, some of the group's topics may be unknown. The topic filter
-    // may then have dropped that group by mistake. So also report each store that could not be read for a dropped
-    // group.
-    unlisted: [...new Set([...unlisted, ...records.flatMap((one) => (shown.has(one) ? [] : one.unread))])],
+    unlisted: hasOnlyGroup ? [] : [...new Set([...unlisted, ...dropped])],
     errors: messagesOf([...errors, ...records.flatMap((one) => errorsOf(one, shown.get(one) ?? [], logs))]),
   };
 }
@@ -189,7 +196,7 @@ function readingOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): 
   return {
     description,
     unsubscribed: description.state === 'Stable' ? topics.filter((topic) => !subscribed.has(topic)) : null,
-    isPartial: record.errors.length > 0,
+    isPartial: isPartial(record),
     emptyLogs: new Set(entries.map(keyOf).filter((key) => isEmptyLog(key, logs))),
   };
 }
@@ -306,14 +313,14 @@ function totalsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): G
   const known = inUse.map((at) => lagOf(at, at.positions[0], logs)).filter(({ lag }) => lag !== null);
   const oldest = known.reduce((max, { lagSeconds }) => Math.max(max, lagSeconds ?? 0), 0);
   const hasAllAges = known.length > 0 && known.every(({ lagSeconds }) => lagSeconds !== null);
-  const isLagComplete = known.length === entries.length && record.errors.length === 0;
+  const isLagComplete = known.length === entries.length && !isPartial(record);
   return {
     group: record.group,
-    kind: kindOf(record),
+    kind: isKindKnown(record) ? kindOf(record) : null,
     protocol: protocolOf(record),
     migrationPhase: phaseOf(record),
     state: stateOf(record, entries),
-    members: membersOf(record).length,
+    members: areMembersKnown(record) ? membersOf(record).length : null,
     lag: known.length === 0 ? null : known.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
     // If the largest known age is 0 but some partitions have an unknown age, report null. A value of 0 would suggest
     // that the whole group is up to date.
@@ -334,16 +341,13 @@ function protocolOf(record: GroupRecord): GroupSummary['protocol'] {
 }
 
 function stateOf(record: GroupRecord, entries: readonly Entry[]): GroupSummary['state'] {
-  const { zookeeper, kafka, errors } = record;
+  const { zookeeper, kafka } = record;
   const phase = phaseOf(record);
   const hasMembers = membersOf(record).length > 0;
   if (isUnderWay(phase) && readsThrough(phase) === null && hasMembers) return 'Rebalancing';
   if (kafka !== null && kafka.members.length > 0 && kindOf(record) !== 'zookeeper')
     return kafka.state === 'Stable' ? 'Stable' : 'Rebalancing';
-  // The coordinator knows the members of its own groups, so their state is known even while ZooKeeper is unreachable.
-  if (record.hasNodes === null && kafka?.isManaged === true && kindOf(record) === 'coordinator')
-    return 'Empty';
-  if (zookeeper === null || !hasMembers || hasMoved(phase)) return errors.length === 0 ? 'Empty' : 'Unknown';
+  if (zookeeper === null || !hasMembers || hasMoved(phase)) return isPartial(record) ? 'Unknown' : 'Empty';
   if (ConnectorError.is(zookeeper.subscribed)) return 'Unknown';
   const owned = new Set(zookeeper.owned.map(keyOf));
   const topics = new Set(zookeeper.subscribed.topics);
@@ -364,6 +368,7 @@ function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): Par
       partitions.map((at) => [keyOf(at), memberId] as const),
     ),
   );
+  const areOwnersKnown = areMembersKnown(record);
   return entries.flatMap((at) => {
     const { topic, partition, positions, isGone } = at;
     const key = keyOf(at);
@@ -372,7 +377,7 @@ function rowsOf(record: GroupRecord, entries: readonly Entry[], logs: Logs): Par
     return (positions.length === 0 ? [undefined] : positions).map((position) => {
       const lag = lagOf(at, position, logs);
       const marks: PartitionMark[] = [];
-      if (owner === null && !isGone) marks.push('unowned');
+      if (owner === null && !isGone && areOwnersKnown) marks.push('unowned');
       if (node !== undefined && node.staleness !== null) marks.push('stale-owner');
       if ((isGone || at.isLeftover) && position !== undefined) marks.push('stale-offset');
       if (isOutOfRange(position, logs)) marks.push('out-of-range');
@@ -408,36 +413,4 @@ function errorsOf(
     ...at.positions.flatMap((position) => [position.offset, timeOf(position, logs)]),
   ]);
   return [...errors, zookeeper?.subscribed, ...ofPartitions].filter((one) => ConnectorError.is(one));
-}
-
-/**
- * True if messages are piling up for a stopped group, which may have crashed before it was first polled. A group whose
- * offsets are outside the log does not count, because it has most likely been abandoned.
- */
-export function isPilingUp({ verdict, trend, outOfRange }: GroupSummary): boolean {
-  return verdict === 'stopped' && (trend ?? 0) > 0 && outOfRange === 0;
-}
-
-/**
- * Compares two groups so that the one in worse condition sorts first. The main criteria are, in this order:
- *
- * 1. A group with an out-of-range offset comes first, because it has lost messages. If it is stopped, it only comes
- *    before other stopped groups.
- * 2. The worse `verdict` comes first. A stopped group for which messages pile up follows the groups that are `behind`.
- * 3. The larger lag comes first. An unknown lag comes first if the group has members, and last if it is empty.
- */
-export function worstFirst(a: GroupSummary, b: GroupSummary): number {
-  const isLosing = ({ outOfRange, verdict }: GroupSummary): boolean =>
-    outOfRange > 0 && verdict !== 'stopped';
-  const placeOf = (group: GroupSummary): number =>
-    isPilingUp(group) ? VERDICTS.indexOf('behind') + 0.5 : VERDICTS.indexOf(group.verdict ?? 'unknown');
-  const rankOf = ({ lag, state }: GroupSummary): number => lag ?? (state === 'Empty' ? -1 : Number.MAX_VALUE);
-  return (
-    Number(isLosing(b)) - Number(isLosing(a)) ||
-    placeOf(a) - placeOf(b) ||
-    Math.sign(b.outOfRange) - Math.sign(a.outOfRange) ||
-    rankOf(b) - rankOf(a) ||
-    (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0) ||
-    (a.group < b.group ? -1 : 1)
-  );
 }

@@ -5,16 +5,13 @@ import { keyOf } from '../common/partitionNames';
 import { WorkSlice } from '../common/WorkSlice';
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { leaderOf } from './cluster/logOffsets';
+import type { Coverage } from './Coverage';
 import { describeAll, type Reading, type Readings } from './describe';
+import { gapsOf } from './groups/gaps';
+import { STORES } from './groups/positions';
 import { readAllGroups, subscribedTopics, type GroupRecord } from './groups/readGroups';
-import type { GroupFilter, OffsetsStorage, PartitionDescription, Verification } from './types';
+import type { GroupFilter, PartitionDescription, Verification } from './types';
 import { verificationOf } from './verify';
-
-/**
- * A source of data about a group: its znodes (`zookeeper`), its coordinator (`kafka`), or its partitions' leaders
- * (`logs`).
- */
-export type Source = OffsetsStorage | 'logs';
 
 /** The combined results of describing and verifying a group. */
 export interface GroupReport extends Reading {
@@ -26,12 +23,7 @@ export interface GroupReport extends Reading {
    * ones are listed as `topic/partition`. None of them causes an entry in `description.errors`.
    */
   readonly deleted: readonly string[];
-  /**
-   * `sources` lists the servers that returned data about the group: ZooKeeper, the coordinator or the partition
-   * leaders. `silent` lists the servers whose data is missing, probably because a request failed.
-   */
-  readonly sources: readonly Source[];
-  readonly silent: readonly Source[];
+  readonly coverage: Coverage;
 }
 
 /** The result of one poll of the monitor: a full report on every group. */
@@ -58,9 +50,7 @@ export async function surveyGroups(access: ClusterAccess, filter: GroupFilter): 
   const slice = new WorkSlice();
   for (const record of records) {
     if (slice.isOver) await slice.next();
-    reports.push(
-      await reportOf(access, record, describe(record), [...new Set([...all.unlisted, ...record.unread])]),
-    );
+    reports.push(await reportOf(access, record, describe(record)));
   }
   const metadata = orNull(access.metadata);
   const rows = reports.flatMap(({ description }) => description.partitions);
@@ -79,12 +69,7 @@ export async function surveyGroups(access: ClusterAccess, filter: GroupFilter): 
   };
 }
 
-async function reportOf(
-  access: ClusterAccess,
-  record: GroupRecord,
-  reading: Reading,
-  failed: readonly Source[],
-): Promise<GroupReport> {
+async function reportOf(access: ClusterAccess, record: GroupRecord, reading: Reading): Promise<GroupReport> {
   const { description } = reading;
   const { partitions } = description;
   const metadata = orNull(access.metadata);
@@ -92,13 +77,6 @@ async function reportOf(
   const deleted = partitions
     .filter((row) => isDeleted(row, metadata))
     .map((row) => (metadata?.hasTopic(row.topic) === true ? keyOf(row) : row.topic));
-  const sources: Source[] = [];
-  if (record.zookeeper !== null) sources.push('zookeeper');
-  if (record.kafka !== null) sources.push('kafka');
-  if (partitions.some(({ logEndOffset }) => logEndOffset !== null)) sources.push('logs');
-  // Check whether any of the group's partitions still exists. If one does and no end offset was returned, the partition
-  // leaders have probably failed to answer.
-  const hasLogs = partitions.some((at) => metadata?.has(at) !== false);
   const verification = await orError(verificationOf(access, record));
   const topics = [...new Set([...partitions.map(({ topic }) => topic), ...subscribedTopics(record)])].sort();
   return {
@@ -107,9 +85,27 @@ async function reportOf(
     verification: ConnectorError.is(verification) ? { assignor: null, findings: [] } : verification,
     topics,
     deleted: [...new Set(deleted)],
-    sources,
-    silent: [...failed, ...(hasLogs ? (['logs'] as const) : [])].filter((one) => !sources.includes(one)),
+    coverage: coverageOf(record, partitions, metadata),
   };
+}
+
+function coverageOf(
+  record: GroupRecord,
+  rows: readonly PartitionDescription[],
+  metadata: MetadataCache | null,
+): Coverage {
+  const isAnswered = (row: PartitionDescription): boolean =>
+    row.logEndOffset !== null || isAbsent(row, metadata);
+  return {
+    stores: STORES.filter((store) => record[store] !== null),
+    unread: record.unread,
+    logs: new Set(rows.filter(isAnswered).map(keyOf)).size,
+    gaps: rows.every(isAnswered) ? gapsOf(record) : [...gapsOf(record), 'logs'],
+  };
+}
+
+function isAbsent(row: PartitionDescription, metadata: MetadataCache | null): boolean {
+  return metadata?.has(row) === false && metadata.errorOf(row.topic) === null;
 }
 
 /**
@@ -118,7 +114,7 @@ async function reportOf(
  */
 function isDeleted(row: PartitionDescription, metadata: MetadataCache | null): boolean {
   const hasLiveOwner = row.owner !== null && !row.marks.includes('stale-owner');
-  return metadata?.has(row) === false && metadata.errorOf(row.topic) === null && !hasLiveOwner;
+  return isAbsent(row, metadata) && !hasLiveOwner;
 }
 
 /**

@@ -52,8 +52,9 @@ export interface GroupSummary {
   /**
    * Where the group's membership is managed. `both` means that some members are in a ZooKeeper group and others are in
    * a coordinator group of the same name. The two sets do not know of each other, so messages are consumed twice.
+   * Null if only ZooKeeper could tell, and could not be read.
    */
-  readonly kind: 'zookeeper' | 'coordinator' | 'both';
+  readonly kind: 'zookeeper' | 'coordinator' | 'both' | null;
   /**
    * The `group.protocol` of a coordinator group. Null for a ZooKeeper group, and for a group that has never had
    * members.
@@ -63,8 +64,8 @@ export interface GroupSummary {
   readonly migrationPhase: MigrationPhase | null;
   /** The state of the group's membership. It is `Unknown` if an error prevented determining it. */
   readonly state: 'Stable' | 'Rebalancing' | 'Empty' | 'Unknown';
-  /** The number of live members. */
-  readonly members: number;
+  /** The number of live members. Null if they could not be read. */
+  readonly members: number | null;
   /**
    * The number of unread messages, summed over the partitions whose lag is known. Null if no partition's lag is known.
    */
@@ -103,6 +104,8 @@ export interface GroupSummary {
 export interface GroupList {
   /** The groups. Those in the worst condition come first. */
   readonly groups: readonly GroupSummary[];
+  /** False if groups may be missing, because ZooKeeper or a broker could not list its groups. */
+  readonly isComplete: boolean;
   /** The messages of errors that made the result incomplete. */
   readonly errors: readonly string[];
 }

@@ -81,6 +81,7 @@ it.each([
   await expectTexts(freshness(), [/^(No cluster|Not live)$/]);
   expect((await second.request(`/api/groups/${group}`)).status).toBe(503);
   expect(await textsOf(cells('lag'))).toEqual(['1']);
+  await expectTexts(page.locator('.notice'), [/^(The cluster cannot be read|Some figures are missing)/]);
   await page.reload();
   await page.getByText('This group cannot be read now.').waitFor();
 
@@ -89,6 +90,28 @@ it.each([
   await expectTexts(freshness(), ['Live']);
   await page.goto(`${second.url}/?group=other`);
   await page.getByText('There is no such group.').waitFor();
+});
+
+it('does not take the members for absent if ZooKeeper connects, but cannot list its groups', async () => {
+  await using monitor = await startMonitor();
+  cluster.failNextOperation({
+    operation: 'children',
+    path: /\/consumers$/,
+    code: 'NO_AUTH',
+    times: 1000,
+  });
+  await page.goto(`${monitor.url}/?group=in-kafka`);
+  await page.getByText('The members cannot be read now.').waitFor();
+  await expectTexts(freshness(), ['Partly live']);
+});
+
+it('calls the list complete in an outage if it has the only group that was asked for', async () => {
+  await (await join('managed', 'coordinator')).stop();
+  await cluster.stopZookeeper();
+  await using monitor = await startMonitor(' --group managed');
+  await page.goto(monitor.url);
+  await expectTexts(page.locator('.overview'), [/^1 group /]);
+  await expectTexts(freshness(), ['Live']);
 });
 
 describe('while ZooKeeper is down, a stopped group at the brokers stays stopped', () => {
@@ -101,18 +124,23 @@ describe('while ZooKeeper is down, a stopped group at the brokers stays stopped'
     await expectTexts(freshness(), ['Partly live']);
     await expectTexts(page.locator('tbody tr'), [
       /^running /,
-      /^in-kafka Coordinator .* Stopped /,
+      /^in-kafka partly read Coordinator .* Stopped – Unknown$/,
       /^in-zookeeper \d+ s old .* Stopped /,
     ]);
     await running.stop();
   });
 
   it('if its members have used the coordinator', async () => {
+    await rewind('managed', 'kafka');
     await (await join('managed', 'coordinator')).stop();
     await cluster.stopZookeeper();
     await using monitor = await startMonitor();
     await page.goto(`${monitor.url}/?search=managed`);
     await expectTexts(page.locator('tbody tr'), [/^managed Coordinator .* Stopped 0 Empty$/]);
+    await groupLinks().click();
+    await expectTexts(page.locator('.figures > div').first(), [/^Lag \d messages in 1 partition$/]);
+    await expectTexts(page.locator('.notice'), [/^ZooKeeper cannot be read, so these figures/]);
+    await expectTexts(freshness(), ['Live']);
   });
 });
 
@@ -137,6 +165,17 @@ describe('the offsets of a deleted topic', () => {
     await cluster.stopZookeeper();
     await page.getByText('Some figures are missing or old.').waitFor();
     expect(await errorsOf(monitor)).not.toBe('0');
+  });
+
+  it('stay a note while the brokers are down', async () => {
+    await rewind('retired', 'zookeeper', ['old']);
+    cluster.deleteTopic('old');
+    await using monitor = await startMonitor();
+    await page.goto(`${monitor.url}/?group=retired`);
+    await expectTexts(freshness(), ['Live']);
+    await stopBrokers();
+    await expectTexts(page.locator('.title .badge'), [/ s old$/, 'deleted topic']);
+    await page.getByText('This group still has offsets for old').waitFor();
   });
 
   it('are no error either if a member still subscribes to the topic', async () => {

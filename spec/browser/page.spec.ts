@@ -94,11 +94,28 @@ describe('the list', () => {
   });
 
   it('does not say that there are no groups while it cannot list them', async () => {
-    monitor.show([], ['ZooKeeper is silent']);
+    monitor.show([], ['ZooKeeper is silent'], ['zookeeper']);
     await page.goto(monitor.url);
     await expectTexts(page.locator('.empty strong'), ['The groups cannot be listed now.']);
+    await expectTexts(page.locator('.freshness strong'), ['Not live']);
     monitor.show([]);
     await expectTexts(page.locator('.empty strong'), ['There are no consumer groups to show yet.']);
+  });
+
+  it('reports no zero for a list that may lack groups', async () => {
+    monitor.show(groupsOf(['g']), ['ZooKeeper is silent'], ['zookeeper']);
+    await page.goto(monitor.url);
+    await expectTexts(page.locator('.overview'), ['at least 1 group · total lag unknown']);
+  });
+
+  it('keeps a group that a restarted monitor cannot list, until the list is complete without it', async () => {
+    const stuck = madeUpGroup('stuck', { lagOf: () => 5, stalled: [0], summary: { kind: 'zookeeper' } });
+    await open([stuck, ...groupsOf(['deleted', 'g'])]);
+    monitor.show(groupsOf(['g']), ['ZooKeeper is silent'], ['zookeeper']);
+    await expectTexts(groupLinks(), ['stuck', 'g']);
+    await expectTexts(page.locator('.overview'), ['at least 2 groups · total lag ≥ 15 · 1 stalled']);
+    monitor.show(groupsOf(['g']));
+    await expectTexts(groupLinks(), ['g']);
   });
 
   it('offers the hidden groups if only they match the search', async () => {
@@ -109,11 +126,13 @@ describe('the list', () => {
     await expectTexts(groupLinks(), ['archive']);
   });
 
-  it('has the same search, order and filter after a visit to a group', async () => {
+  it('has the same search, order and filter after a visit to a group, even with a reload', async () => {
     const before = '?search=ship&sort=-lag&hide=stopped';
     await open(exampleGroups(), before);
     await groupLinks().first().click();
     await page.getByRole('link', { name: 'Partitions' }).click();
+    await page.getByRole('searchbox').fill('orders');
+    await page.reload();
     await page.getByRole('link', { name: 'All groups' }).click();
     await expectTexts(groupLinks(), ['shipping', 'notifications']);
     expect(query()).toBe(before);
@@ -476,6 +495,13 @@ describe('the connection', () => {
     proxy.heal();
     await expectTexts(groupLinks(), ['after']);
     await expectTexts(freshness(), ['Live']);
+  });
+
+  it('is not called live while a frozen monitor sends nothing for the next view', async () => {
+    await open(groupsOf(['g']));
+    await page.route('**/events*', () => undefined);
+    await groupLinks().first().click();
+    await expectTexts(page.locator('.freshness'), ['Connecting']);
   });
 
   it('may be lost, and the other views still have their figures', async () => {

@@ -1,4 +1,5 @@
 import type { GroupDescription, PartitionDescription } from '../../lib/admin';
+import type { Coverage } from '../../lib/admin/Coverage';
 import type { GroupReport, Survey } from '../../lib/admin/survey';
 
 const FIGURES = { group: 'g', lag: 0, lagSeconds: null, trend: null };
@@ -16,6 +17,10 @@ export function row(partition: number, fields: Partial<PartitionDescription> = {
     error: null,
     ...fields,
   };
+}
+
+export function covering(fields: Partial<Coverage> = {}): Coverage {
+  return { stores: ['zookeeper'], unread: [], logs: 1, gaps: [], ...fields };
 }
 
 export function report(fields: Partial<GroupDescription>, sources: Partial<GroupReport> = {}): GroupReport {
@@ -46,8 +51,7 @@ export function report(fields: Partial<GroupDescription>, sources: Partial<Group
     unsubscribed: [],
     isPartial: false,
     emptyLogs: new Set(),
-    sources: ['zookeeper', 'logs'],
-    silent: [],
+    coverage: covering(),
     ...sources,
   };
 }

@@ -66,7 +66,9 @@ export async function readAllGroups(
   const isWanted = (group: string): boolean => (only ?? group) === group;
   const withNodes = orNull(inZookeeper)?.filter(isWanted) ?? [];
   const groups = [...new Set([...withNodes, ...atBrokers.map(([group]) => group).filter(isWanted)])];
-  const recordOf = await read(access, coordinators, { groups, withNodes }, { ...scope, isOverview: true });
+  // If ZooKeeper has failed to list its groups, any group may have znodes.
+  const reachable = ConnectorError.is(inZookeeper) ? { ...access, zookeeper: inZookeeper } : access;
+  const recordOf = await read(reachable, coordinators, { groups, withNodes }, { ...scope, isOverview: true });
   const { unread, errors } = failuresOf(
     [access.zookeeper, inZookeeper],
     [access.metadata, ...(listing?.errors ?? [])],

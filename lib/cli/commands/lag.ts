@@ -234,7 +234,8 @@ function totalOf(description: GroupDescription): string {
     zookeeper: 'ZooKeeper group',
     coordinator: 'Coordinator group',
     both: 'Group of both kinds',
-  }[kind];
+    unknown: 'Group of unknown kind',
+  }[kind ?? 'unknown'];
   const figures = [lag === null ? 'unknown' : counted(lag, 'message')];
   if (lagSeconds !== null) figures.push(`${isLagSecondsComplete ? '' : 'at least '}${lagSeconds} s`);
   if (trend !== null) figures.push(trendText(trend));
@@ -246,5 +247,6 @@ function totalOf(description: GroupDescription): string {
   const lost = outOfRange === 0 ? '' : ` Out of range: ${counted(outOfRange, 'partition')}.`;
   const judged = verdict === null ? '' : ` Verdict: ${verdict}.`;
   const setting = protocol === 'consumer' ? ' (group.protocol=consumer)' : '';
-  return `${name}${setting}, ${state}, ${counted(members, 'member')}.${phase} Lag: ${figures.join(', ')}.${gap}${lost}${judged}`;
+  const size = members === null ? 'members unknown' : counted(members, 'member');
+  return `${name}${setting}, ${state}, ${size}.${phase} Lag: ${figures.join(', ')}.${gap}${lost}${judged}`;
 }

@@ -1,4 +1,4 @@
-import { listOf } from '../../admin/describe';
+import { isListComplete, listOf } from '../../admin/describe';
 import type { Survey } from '../../admin/survey';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
@@ -41,12 +41,11 @@ export class ApiResponses {
     if (ConnectorError.is(survey)) return refusal(503, [survey.message]);
     const report = survey.reports.find(({ description }) => description.group === name);
     if (report !== undefined) return this.#json(`group ${name}`, survey, () => report.description);
-    return survey.unlisted.length > 0
-      ? refusal(503, [
-          `group ${excerpt(name)} was not found, but some groups cannot be listed`,
-          ...survey.errors,
-        ])
-      : refusal(404, [`group ${excerpt(name)} was not found`]);
+    if (isListComplete(survey)) return refusal(404, [`group ${excerpt(name)} was not found`]);
+    return refusal(503, [
+      `group ${excerpt(name)} was not found, but some groups cannot be listed`,
+      ...survey.errors,
+    ]);
   }
 
   metrics(): Reply {

@@ -1,11 +1,11 @@
-import { worstFirst } from '../../admin/describe';
+import { isListComplete } from '../../admin/describe';
 import type { Survey } from '../../admin/survey';
 import type { MonotonicMs } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { withOptionNames } from '../optionSettings';
 import { spanAt } from './Curve';
 import { axisOf, shownErrors, TrackedGroup, type Round } from './TrackedGroup';
-import { needsHelp, type Events, type GroupsView, type Status } from './views';
+import { byUrgency, type Events, type GroupsView, type Status } from './views';
 
 const CHART_POINTS = 360;
 const SPARKLINE_POINTS = 60;
@@ -65,14 +65,13 @@ export class Board {
   /** Returns the list of all groups. Like `groupView`, it returns null until the cluster has been read once. */
   groupsView(): GroupsView | null {
     if (this.#round === null) return null;
-    const groups = Array.from(this.#groups.values(), (group) => group.row());
-    groups.sort((a, b) => Number(needsHelp(b)) - Number(needsHelp(a)) || worstFirst(a, b));
-    return { groups, axis: axisOf(this.#round.coarse) };
+    const groups = Array.from(this.#groups.values(), (group) => group.row()).sort(byUrgency);
+    return { groups, unlisted: this.#round.survey.unlisted, axis: axisOf(this.#round.coarse) };
   }
 
   groupView(name: string): Events['group'] | null {
     if (this.#round === null) return null;
-    const isListComplete = this.#failure === null && this.#round.survey.unlisted.length === 0;
-    return this.#groups.get(name)?.view(this.#round) ?? { exists: isListComplete ? false : null };
+    const isMissing = this.#failure === null && isListComplete(this.#round.survey);
+    return this.#groups.get(name)?.view(this.#round) ?? { exists: isMissing ? false : null };
   }
 }

@@ -1,11 +1,13 @@
-import { isPilingUp, summaryOf } from '../../admin/describe';
-import type { GroupReport, Source, Survey } from '../../admin/survey';
+import { summaryOf } from '../../admin/describe';
+import type { GroupReport, Survey } from '../../admin/survey';
 import type { GroupDescription, GroupSummary, PartitionDescription, PartitionMark } from '../../admin/types';
+import { isPilingUp } from '../../admin/worstFirst';
 import { groupBy } from '../../common/groupBy';
 import { keyOf } from '../../common/partitionNames';
 import { consumerOfThread } from '../../group/consumerId';
 import { withOptionNames } from '../optionSettings';
-import { Curve, HISTORY_MS, type Span } from './Curve';
+import { Curve, type Span } from './Curve';
+import { staysListed, staysShown } from './lastKnown';
 import { OwnerLog } from './OwnerLog';
 import { sparklineOf, type GroupRow, type GroupView, type PartitionRow, type TimeAxis } from './views';
 
@@ -27,6 +29,8 @@ export interface Round {
 export class TrackedGroup {
   #report: GroupReport;
   #readAtMs: number;
+  /** The group's kind, from the last poll that could tell it. */
+  #kind: GroupSummary['kind'];
   /** The errors that prevented updating the group's data. Null if the last reading of the cluster updated it. */
   #staleness: readonly string[] | null = null;
   readonly #chart: Curve;
@@ -37,6 +41,7 @@ export class TrackedGroup {
   constructor(report: GroupReport, round: Round) {
     this.#report = report;
     this.#readAtMs = round.survey.atMs;
+    this.#kind = report.description.kind;
     this.#chart = new Curve(round.fine);
     this.#sparkline = new Curve(round.coarse);
     this.#record(round);
@@ -49,8 +54,8 @@ export class TrackedGroup {
    * @returns false if the group no longer exists
    */
   update(report: GroupReport | undefined, round: Round): boolean {
-    const { atMs, unlisted, errors } = round.survey;
-    if (this.#dependsOn(report?.silent ?? unlisted) && atMs - this.#readAtMs < HISTORY_MS) {
+    const { atMs, errors } = round.survey;
+    if (this.#keepsFigures(report, round.survey)) {
       const own = report?.description.errors ?? [];
       this.#staleness = shownErrors(own.length > 0 ? own : errors);
     } else if (report === undefined) {
@@ -60,6 +65,7 @@ export class TrackedGroup {
       this.#owners.compare(before.description, report.description, atMs);
       this.#report = report;
       this.#readAtMs = atMs;
+      this.#kind = report.description.kind ?? this.#kind;
       this.#staleness = null;
     }
     this.#record(round);
@@ -74,29 +80,11 @@ export class TrackedGroup {
   }
 
   row(): GroupRow {
-    const { description, verification, topics, deleted } = this.#report;
-    const unsubscribed = this.#report.unsubscribed ?? [];
-    const wanted = description.partitions.filter(({ topic }) => !unsubscribed.includes(topic));
-    const marked = (mark: PartitionMark): number =>
-      new Set(wanted.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
-    return {
-      ...summaryOf(description),
-      topics,
-      unsubscribed: unsubscribed.filter((topic) => !deleted.includes(topic)),
-      deleted,
-      isKeepingUp: description.verdict === 'keeping-up',
-      isPilingUp: isPilingUp(description),
-      catchUpSeconds: catchUpSeconds(description),
-      unowned: marked('unowned'),
-      stalled: marked('standing-still'),
-      findings: verification.findings.length,
-      staleSinceMs: this.#staleness === null ? null : this.#readAtMs,
-      curve: sparklineOf(this.#sparkline.lags),
-    };
+    return this.#rowOf(this.#report);
   }
 
   view({ fine, coarse }: Round): GroupView {
-    const { description, verification } = this.#report;
+    const { description, verification, coverage } = this.#report;
     const { consumers, partitions, errors } = description;
     const members = new Map(consumers.map(({ consumerId }, n) => [consumerId, n]));
     const names = [...new Set(partitions.flatMap(({ owner }) => owner ?? []))].sort();
@@ -104,6 +92,7 @@ export class TrackedGroup {
     return {
       exists: true,
       summary: this.row(),
+      coverage,
       history: { ...axisOf(fine), lags: this.#chart.lags.map((lag) => (Number.isNaN(lag) ? null : lag)) },
       members: consumers,
       owners: names.map((name) => ({
@@ -128,8 +117,35 @@ export class TrackedGroup {
     };
   }
 
-  #dependsOn(sources: readonly Source[]): boolean {
-    return sources.some((source) => this.#report.sources.includes(source));
+  #rowOf(report: GroupReport): GroupRow {
+    const { description, verification, topics, deleted, coverage } = report;
+    const unsubscribed = report.unsubscribed ?? [];
+    const wanted = description.partitions.filter(({ topic }) => !unsubscribed.includes(topic));
+    const marked = (mark: PartitionMark): number =>
+      new Set(wanted.filter(({ marks }) => marks.includes(mark)).map(keyOf)).size;
+    return {
+      ...summaryOf(description),
+      kind: description.kind ?? this.#kind,
+      topics,
+      unsubscribed: unsubscribed.filter((topic) => !deleted.includes(topic)),
+      deleted,
+      isKeepingUp: description.verdict === 'keeping-up',
+      isPilingUp: isPilingUp(description),
+      catchUpSeconds: catchUpSeconds(description),
+      unowned: marked('unowned'),
+      stalled: marked('standing-still'),
+      findings: verification.findings.length,
+      staleSinceMs: this.#staleness === null ? null : this.#readAtMs,
+      coverage,
+      curve: sparklineOf(this.#sparkline.lags),
+    };
+  }
+
+  #keepsFigures(report: GroupReport | undefined, { atMs, unlisted }: Survey): boolean {
+    const ageMs = atMs - this.#readAtMs;
+    return report === undefined
+      ? staysListed(this.row(), unlisted, ageMs)
+      : staysShown(this.row(), this.#rowOf(report), ageMs);
   }
 
   #record({ fine, coarse }: Round): void {
@@ -161,7 +177,7 @@ export function shownErrors(errors: readonly string[]): string[] {
  * two member lists must then not be compared, because the outage would look like members leaving or joining.
  */
 function seesMore(one: GroupReport, other: GroupReport): boolean {
-  return one.sources.some((source) => source !== 'logs' && other.silent.includes(source));
+  return one.coverage.stores.some((store) => other.coverage.unread.includes(store));
 }
 
 function catchUpSeconds({ lag, trend, verdict }: GroupSummary): number | null {

@@ -1,6 +1,6 @@
+import { isListComplete } from '../../admin/describe';
 import { VERDICTS } from '../../admin/judge';
-import type { Survey } from '../../admin/survey';
-import type { GroupDescription } from '../../admin/types';
+import type { GroupReport, Survey } from '../../admin/survey';
 import { groupBy } from '../../common/groupBy';
 import { orNull } from '../../common/orError';
 import { keyOf } from '../../common/partitionNames';
@@ -12,6 +12,7 @@ import { keyOf } from '../../common/partitionNames';
 const HELP = {
   zkconsumer_up: 'Whether the last round has reached ZooKeeper or the brokers.',
   zkconsumer_errors: 'The number of reasons why figures of the last round are missing.',
+  zkconsumer_list_complete: 'Whether the last round could list all groups.',
   zkconsumer_read_timestamp_seconds: 'When the figures were read.',
   zkconsumer_group_lag_seconds: 'The age of the oldest message that a group has not committed.',
   zkconsumer_group_lag_complete: 'Whether the lag of a group is known in all its partitions.',
@@ -52,15 +53,17 @@ export function metricsOf(survey: Survey | null): string {
   add('zkconsumer_up', '', Number(survey !== null));
   if (survey !== null) {
     addCluster(add, survey);
-    for (const { description } of survey.reports) addGroup(add, description);
+    for (const report of survey.reports) addGroup(add, report);
   }
   return Object.entries(HELP)
     .map(([name, help]) => `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines.get(name)?.join('') ?? ''}`)
     .join('');
 }
 
-function addCluster(add: Add, { atMs, errors, brokers, partitionCounts, reports }: Survey): void {
+function addCluster(add: Add, survey: Survey): void {
+  const { atMs, errors, brokers, partitionCounts, reports } = survey;
   add('zkconsumer_errors', '', errors.length);
+  add('zkconsumer_list_complete', '', Number(isListComplete(survey)));
   add('zkconsumer_read_timestamp_seconds', '', atMs / 1000);
   add('kafka_brokers', '', orNull(brokers));
   for (const [topic, count] of partitionCounts) add('kafka_topic_partitions', labelsOf({ topic }), count);
@@ -69,14 +72,18 @@ function addCluster(add: Add, { atMs, errors, brokers, partitionCounts, reports 
     add('kafka_topic_partition_current_offset', labelsOf({ partition, topic }), logEndOffset);
 }
 
-function addGroup(add: Add, description: GroupDescription): void {
-  const { group: consumergroup, state, members, lagSeconds, partitions } = description;
+function addGroup(add: Add, { description, coverage }: GroupReport): void {
+  const { group: consumergroup, members, lagSeconds, outOfRange, partitions } = description;
   const ofGroup = labelsOf({ consumergroup });
-  add('kafka_consumergroup_members', ofGroup, state === 'Unknown' ? null : members);
+  add('kafka_consumergroup_members', ofGroup, members);
   add('zkconsumer_group_lag_seconds', ofGroup, lagSeconds);
   add('zkconsumer_group_lag_complete', ofGroup, Number(description.isLagComplete));
   add('zkconsumer_group_age_complete', ofGroup, Number(description.isLagSecondsComplete));
-  add('zkconsumer_group_out_of_range_partitions', ofGroup, description.outOfRange);
+  add(
+    'zkconsumer_group_out_of_range_partitions',
+    ofGroup,
+    outOfRange === 0 && coverage.gaps.length > 0 ? null : outOfRange,
+  );
   for (const verdict of VERDICTS)
     add(
       'zkconsumer_group_verdict',

@@ -1,8 +1,16 @@
-import type { Finding, GroupSummary, MemberDescription, PartitionDescription } from '../../admin/types';
+import type { Coverage } from '../../admin/Coverage';
+import type {
+  Finding,
+  GroupSummary,
+  MemberDescription,
+  OffsetsStorage,
+  PartitionDescription,
+} from '../../admin/types';
+import { worstFirst } from '../../admin/worstFirst';
 
 /*
  * The types and constants shared by the server of `zkconsumer monitor` and its web page. This file also runs in the
- * browser, so it may import only types.
+ * browser, so it must not need Node.
  *
  * Each event carries a complete view, so a browser that is slow or has reconnected needs only the latest event. Times
  * are milliseconds since the Unix epoch, on the server's clock.
@@ -85,7 +93,19 @@ export interface GroupRow extends GroupSummary {
   readonly findings: number;
   /** If the group cannot be read at the moment, the time at which it was last read. Null if its data is up to date. */
   readonly staleSinceMs: number | null;
+  /** What could be read in the poll that these figures come from. */
+  readonly coverage: Coverage;
   readonly curve: Sparkline;
+}
+
+/** True if the figures are from the latest poll, and that poll could read all that they depend on. */
+export function isFullyRead({ staleSinceMs, coverage }: GroupRow): boolean {
+  return staleSinceMs === null && coverage.gaps.length === 0;
+}
+
+/** True if a store that may hold members or offsets of the group could not be read. */
+export function lacksStore({ gaps }: Coverage): boolean {
+  return gaps.some((source) => source !== 'logs');
 }
 
 /** True if the group is not stopped, and has a problem that the page shows in red. */
@@ -98,9 +118,16 @@ export function needsHelp({ verdict, outOfRange, unowned, state }: GroupRow): bo
   );
 }
 
+/** The order of the page's list. */
+export function byUrgency(a: GroupRow, b: GroupRow): number {
+  return Number(needsHelp(b)) - Number(needsHelp(a)) || worstFirst(a, b);
+}
+
 export interface GroupsView {
   /** The groups. Those in the worst condition come first. */
   readonly groups: readonly GroupRow[];
+  /** The stores that could not list all their groups. The list is complete if there are none. */
+  readonly unlisted: readonly OffsetsStorage[];
   readonly axis: TimeAxis;
 }
 
@@ -154,6 +181,8 @@ export interface Move {
 export interface GroupView {
   readonly exists: true;
   readonly summary: GroupRow;
+  /** What could be read of the members and partitions. A browser may hold an older, more complete `summary`. */
+  readonly coverage: Coverage;
   /** The total lag at up to 360 points, oldest first; null where it was unknown. */
   readonly history: TimeAxis & { readonly lags: readonly (number | null)[] };
   readonly members: readonly MemberDescription[];
@@ -170,7 +199,7 @@ export interface GroupView {
   readonly assignor: string | null;
   /** The first 100 problems that `zkconsumer verify` would report. `summary.findings` has the total number. */
   readonly findings: readonly Finding[];
-  /** Where the group's offsets are; null if it has none. */
+  /** Where the group's offsets are; null if none were found. */
   readonly store: PartitionDescription['store'];
   /** The errors that made some of the group's data missing or stale. At most 20 are listed. */
   readonly errors: readonly string[];

@@ -11,11 +11,12 @@ let assets: Promise<Assets> | undefined;
 
 class StagedBoard extends Board {
   groups: readonly GroupView[] | null = null;
+  unlisted: GroupsView['unlisted'] = [];
 
   override groupsView(): GroupsView | null {
     if (this.groups === null) return null;
     const axis = this.groups[0]?.axis ?? { endMs: Date.now(), stepMs: 1_000 };
-    return { groups: this.groups.map(({ summary }) => summary), axis };
+    return { groups: this.groups.map(({ summary }) => summary), unlisted: this.unlisted, axis };
   }
 
   override groupView(name: string): Events['group'] | null {
@@ -55,7 +56,12 @@ export class StagedMonitor implements AsyncDisposable {
   }
 
   /** Ends a round, with the groups in this order. */
-  show(groups: readonly GroupView[], errors: readonly string[] = []): void {
+  show(
+    groups: readonly GroupView[],
+    errors: readonly string[] = [],
+    unlisted: GroupsView['unlisted'] = [],
+  ): void {
+    this.#board.unlisted = unlisted;
     this.#board.groups = groups;
     const nothing = { reports: [], unlisted: [], brokers: 1, partitionCounts: new Map<string, number>() };
     this.#server.publish({ ...nothing, atMs: Date.now(), errors });

@@ -59,8 +59,10 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
   const moving = lagSeconds < 10 ? 'keeping-up' : trend < 0 ? 'catching-up' : 'falling-behind';
   const verdict =
     plan.summary?.verdict ?? (members.length === 0 ? 'stopped' : stalled.length > 0 ? 'stalled' : moving);
+  const coverage = plan.summary?.coverage ?? { stores: [store], unread: [], logs: all.length, gaps: [] };
   return {
     exists: true,
+    coverage,
     summary: {
       group,
       kind: 'coordinator',
@@ -87,6 +89,7 @@ export function madeUpGroup(group: string, plan: GroupPlan = {}): GroupView {
       stalled: stalled.length,
       findings: findings.length,
       staleSinceMs: null,
+      coverage,
       curve: sparklineOf(sample(SPARKLINE_POINTS, totalAt)),
       ...plan.summary,
     },

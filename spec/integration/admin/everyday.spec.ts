@@ -121,7 +121,7 @@ it('consume -e fails if a topic does not exist, and leaves no group behind', asy
       stderr: containing('topic "ordres" does not exist'),
     });
   }
-  expect(await admin.listGroups()).toEqual({ groups: [], errors: [] });
+  expect(await admin.listGroups()).toEqual({ groups: [], isComplete: true, errors: [] });
   expect([...cluster.znodes().keys()].filter((node) => /debug|ordres/.test(node))).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-import { queryOf, routeOf, routeTo, urlOf, withSearch, type Route } from './route';
+import { queryOf, routeOf, urlOf, withSearch, type Route } from './route';
 
 /** The scroll position and focus that the user had in a view, to be restored on going back. */
 interface Place {
@@ -10,7 +10,8 @@ interface Place {
 /** Handles link clicks and the browser's history without reloading the page, and keeps the URL up to date. */
 export class Navigation {
   #route = routeOf(location.search);
-  #listRoute = routeTo(null);
+  /** Each history entry holds this route's query string as its state, so that the route survives a reload. */
+  #listRoute = routeOf(typeof history.state === 'string' ? history.state : '');
   /** The saved scroll position and focus of each visited view, keyed by its query string. */
   readonly #places = new Map<string, Place>();
   /**
@@ -27,8 +28,9 @@ export class Navigation {
       if (url === null) return;
       event.preventDefault();
       this.#leave();
-      if (new URL(url, location.href).search === location.search) history.replaceState(null, '', url);
-      else history.pushState(null, '', url);
+      const list = queryOf(this.#listRoute);
+      if (new URL(url, location.href).search === location.search) history.replaceState(list, '', url);
+      else history.pushState(list, '', url);
       this.#route = routeOf(location.search);
       this.#arrival = showTarget;
       onChange();
@@ -45,7 +47,7 @@ export class Navigation {
       this.#route = withSearch(this.#route, target.value);
       this.#arrival = null;
       onChange();
-      history.replaceState(null, '', urlOf(this.#route));
+      history.replaceState(history.state, '', urlOf(this.#route));
     });
   }
 

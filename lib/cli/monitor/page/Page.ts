@@ -85,14 +85,14 @@ export class Page {
 
   #view(): Child[] {
     const { route, listRoute } = this.#navigation;
-    const { groups, group, outline, absence, status, condition, nowMs } = this.#figures;
+    const { groups, group, outline, absence, condition, isListComplete, nowMs } = this.#figures;
     if (groups !== null)
       return groupsView(
         this.#groupOrder.arrange(sorted(groups.groups, GROUP_KEYS, route)),
         groups.axis,
         route,
         nowMs,
-        condition === 'live' && status?.errors.length === 0,
+        isListComplete,
       );
     if (group !== null) {
       this.#chart.show(group);

@@ -7,10 +7,11 @@ import { EventStreams } from '../../../../lib/cli/monitor/EventStreams';
 import { fractionsOf, type GroupView } from '../../../../lib/cli/monitor/views';
 import { Terminal } from '../../../../lib/cli/Terminal';
 import { ConnectorError } from '../../../../lib/common/errors';
-import { report, row, survey } from '../../../support/madeUpSurvey';
+import { covering, report, row, survey } from '../../../support/madeUpSurvey';
 
 const MINUTE_MS = 60_000;
 const INTERVAL_MS = 5_000;
+const WITHOUT_ZOOKEEPER = covering({ stores: ['kafka'], unread: ['zookeeper'], gaps: ['zookeeper'] });
 
 let board: Board;
 beforeEach(() => {
@@ -165,7 +166,7 @@ it('lists unowned and stalled partitions first, and finds the member of a thread
 });
 
 it('keeps a ZooKeeper group listed for an hour of a ZooKeeper outage, but drops a deleted Kafka group', () => {
-  round([report({ lag: 4 }), report({ group: 'deleted' }, { sources: ['kafka', 'logs'] })]);
+  round([report({ lag: 4 }), report({ group: 'deleted' }, { coverage: covering({ stores: ['kafka'] }) })]);
   const readAtMs = Date.now();
   const outage = { unlisted: ['zookeeper'], errors: ['ZooKeeper is away'] } as const;
   round([], 59 * MINUTE_MS, outage);
@@ -173,6 +174,32 @@ it('keeps a ZooKeeper group listed for an hour of a ZooKeeper outage, but drops 
   expect([view().errors, view().history.lags.at(-1)]).toEqual([outage.errors, null]);
   round([], MINUTE_MS, outage);
   expect(board.groupsView()?.groups).toEqual([]);
+});
+
+describe('while a partition has no leader', () => {
+  const [all, some] = [{ coverage: covering({ logs: 2 }) }, { coverage: covering({ gaps: ['logs'] }) }];
+
+  it('the known figures stay, unless the other partitions get into trouble', () => {
+    round([report({ lag: 9, verdict: 'keeping-up' }, all)]);
+    const readAtMs = Date.now();
+    round([report({ lag: 1, verdict: 'unknown' }, some)]);
+    expect(view().summary).toMatchObject({ lag: 9, staleSinceMs: readAtMs });
+    round([report({ lag: 2, verdict: 'stalled' }, some)]);
+    expect(view().summary).toMatchObject({ lag: 2, verdict: 'stalled', staleSinceMs: null });
+  });
+
+  it('a monitor that has never seen the partition keeps updating the others', () => {
+    for (const lag of [1, 2]) round([report({ lag }, some)]);
+    expect(view().summary).toMatchObject({ lag: 2, staleSinceMs: null });
+  });
+});
+
+it('keeps a crashed ZooKeeper group stalled while its coordinator cannot be asked for members', () => {
+  round([report({ state: 'Empty', verdict: 'stalled' })]);
+  const readAtMs = Date.now();
+  const coverage = covering({ unread: ['kafka'], gaps: ['kafka'] });
+  round([report({ state: 'Unknown', members: null, verdict: 'unknown' }, { coverage })]);
+  expect(view().summary).toMatchObject({ verdict: 'stalled', members: 0, staleSinceMs: readAtMs });
 });
 
 describe('the ownership changes', () => {
@@ -204,10 +231,10 @@ describe('the ownership changes', () => {
   });
 
   it('do not include members that were missing only because ZooKeeper did not respond', () => {
-    round([ownedBy([null], { sources: ['kafka', 'logs'], silent: ['zookeeper'] })]);
-    round([ownedBy(['a'], { sources: ['zookeeper', 'kafka', 'logs'] })]);
+    round([ownedBy([null], { coverage: WITHOUT_ZOOKEEPER })]);
+    round([ownedBy(['a'], { coverage: covering({ stores: ['zookeeper', 'kafka'] }) })]);
     expect(view().changes).toEqual([]);
-    round([ownedBy([null], { sources: ['kafka', 'logs'], silent: ['zookeeper'] })], 60 * MINUTE_MS);
+    round([ownedBy([null], { coverage: WITHOUT_ZOOKEEPER })], 60 * MINUTE_MS);
     expect(view().changes).toEqual([]);
   });
 

@@ -1,12 +1,13 @@
 import type { MigrationPhase } from '../../../../common/events';
-import { needsHelp, type GroupRow, type GroupView } from '../../views';
+import { lacksStore, needsHelp, type GroupRow, type GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { count, counted, UNKNOWN } from '../format';
-import { ageText, KINDS, lagText, outlook, trendText } from '../parts/groupFacts';
+import { ageText, kindText, lagText, outlook, trendText } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { someOf } from '../parts/text';
 
 const TOPICS_SHOWN = 8;
+const UNREAD = 'cannot be read now';
 
 export const STORES: Readonly<Record<NonNullable<GroupView['store']>, string>> = {
   zookeeper: 'ZooKeeper',
@@ -37,22 +38,29 @@ export function keyFigures(summary: GroupRow): Markup {
   const figure = (title: string, value: Child, detail: string): Markup =>
     h('div.panel', {}, h('dt', {}, title), h('dd.value', {}, value), h('dd.detail', {}, detail));
   const trend = trendText(summary);
-  const counts = `messages in ${counted(summary.countedPartitions, 'partition')}`;
+  const { members, topics } = summary;
   return h(
     'dl.figures',
     {},
-    figure('Lag', lagText(summary), summary.isLagComplete ? counts : `${counts}; the rest is unknown`),
+    figure('Lag', lagText(summary), lagDetail(summary)),
     figure('Behind by', ageText(summary), 'the oldest uncommitted message'),
     figure('Outlook', outlook(summary), trend === '' ? '' : `the lag changes by ${trend}`),
-    figure('Members', count(summary.members), `on ${counted(summary.topics.length, 'topic')}`),
+    figure('Members', count(members), members === null ? UNREAD : `on ${counted(topics.length, 'topic')}`),
   );
 }
 
+function lagDetail({ lag, countedPartitions, isLagComplete, coverage }: GroupRow): string {
+  if (lag === null && coverage.gaps.length > 0) return UNREAD;
+  const counts = `messages in ${counted(countedPartitions, 'partition')}`;
+  return isLagComplete ? counts : `${counts}; the rest is unknown`;
+}
+
 /** Renders the "Setup" section: the group's kind, protocol, offset store, assignor and topics. */
-export function setup({ summary, store, assignor, findings, errors }: GroupView): Markup {
-  const { kind, protocol, topics, migrationPhase: phase } = summary;
+export function setup({ summary, store, assignor, findings, errors, coverage }: GroupView): Markup {
+  const { protocol, topics, migrationPhase: phase } = summary;
   const fact = (title: string, ...value: readonly Child[]): Markup =>
     h('div', { key: title }, h('dt', {}, title), h('dd', {}, ...value));
+  const noStore = lacksStore(coverage) ? UNREAD : 'none committed';
   const isVerified = findings.length === 0 && errors.length === 0 && summary.staleSinceMs === null;
   return section(
     'setup',
@@ -61,9 +69,9 @@ export function setup({ summary, store, assignor, findings, errors }: GroupView)
     h(
       'dl.facts',
       {},
-      fact('Membership', KINDS[kind]),
+      fact('Membership', kindText(summary)),
       protocol === null ? null : fact('Protocol', PROTOCOLS[protocol]),
-      fact('Offsets in', store === null ? 'none committed' : STORES[store]),
+      fact('Offsets in', store === null ? noStore : STORES[store]),
       assignor === null ? null : fact('Assignor', assignor),
       fact('Topics', ...(topics.length === 0 ? [UNKNOWN] : someOf(topics, TOPICS_SHOWN))),
       phase === null ? null : fact('Migration', phase, h('div.detail', {}, PHASES[phase])),

@@ -1,6 +1,5 @@
 import type { GroupRow, GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { errorList } from '../parts/errorList';
 import { badges, state } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { sorted } from '../parts/sorting';
@@ -42,7 +41,6 @@ export function groupView(
   const chartTitle = `Lag, ${spanText(history, history.lags.length).toLowerCase()}`;
   return [
     groupTitle(summary.group, listRoute, [state(summary), ...badges(summary, nowMs)], shortcuts(route)),
-    errorList(view.errors),
     deletedNote(summary),
     keyFigures(summary),
     h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
@@ -60,11 +58,15 @@ export function groupView(
 export function groupOutline(summary: GroupRow, listRoute: Route, nowMs: number): Child[] {
   return [
     groupTitle(summary.group, listRoute, [state(summary), ...badges(summary, nowMs)]),
+    deletedNote(summary),
     keyFigures(summary),
     h(
       'div.panel',
       {},
-      emptyState('No members and partitions yet.', 'They will appear as soon as they can be read.'),
+      emptyState(
+        'The members and partitions cannot be read now.',
+        'They will appear as soon as they can be read.',
+      ),
     ),
   ];
 }

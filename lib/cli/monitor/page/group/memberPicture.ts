@@ -1,8 +1,8 @@
 import type { MemberDescription } from '../../../../admin/types';
-import type { GroupView } from '../../views';
+import { lacksStore, type GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { counted } from '../format';
-import { lagText } from '../parts/groupFacts';
+import { lagText, totalLag } from '../parts/groupFacts';
 import { pageOf } from '../parts/paging';
 import { section } from '../parts/section';
 import { badge, emptyState } from '../parts/text';
@@ -20,7 +20,10 @@ const TILES_SHOWN = 120;
 /** Renders a card for each member, with a tile for each of its partitions. */
 export function memberPicture(view: GroupView, partitions: readonly Partition[], route: Route): Markup {
   if (view.members.length === 0) {
-    return section('members', 'Members', null, emptyState('No members.', 'Nobody reads for this group now.'));
+    const text = lacksStore(view.coverage)
+      ? emptyState('The members cannot be read now.', 'The group may well be running.')
+      : emptyState('No members.', 'Nobody reads for this group now.');
+    return section('members', 'Members', null, text);
   }
   const { items, pager } = pageOf('members', view.members, route);
   const room = Math.floor(TILES_SHOWN / items.length);
@@ -29,7 +32,7 @@ export function memberPicture(view: GroupView, partitions: readonly Partition[],
   const content = (id: string | null): Child[] => {
     const own = byMember.get(id) ?? [];
     if (own.length === 0) return [h('p.detail', {}, 'Idle: it has no partitions.')];
-    const lag = own.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
+    const lag = totalLag(own.map((partition) => partition.lag));
     const isLagComplete = own.every((partition) => partition.lag !== null);
     return [
       h('p.detail', {}, `${counted(own.length, 'partition')} · lag ${lagText({ lag, isLagComplete })}`),

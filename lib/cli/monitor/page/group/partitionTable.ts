@@ -1,5 +1,5 @@
 import type { PartitionMark } from '../../../../admin/types';
-import type { GroupView } from '../../views';
+import { lacksStore, type GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { count, duration, lagCount, UNKNOWN } from '../format';
 import { pageOf } from '../parts/paging';
@@ -48,7 +48,7 @@ export function partitionTable(view: GroupView, partitions: readonly Partition[]
     'Partitions',
     searchBox('Search by topic, number or owner', route.search, found.length, partitions.length, 'partition'),
     found.length === 0
-      ? nothing(partitions, route)
+      ? nothing(view, route)
       : table({ list: 'partitions', route }, columnsOf(view, route), items, rowKeyOf),
     pager,
   );
@@ -106,11 +106,13 @@ function ownerLink({ owner, member }: Partition, group: string, route: Route): C
   return h('a', { href, 'aria-label': owner }, shrinkingMemberName(owner, group));
 }
 
-function nothing(partitions: readonly Partition[], route: Route): Markup {
-  return partitions.length === 0
-    ? emptyState('No partitions.', 'The group has no offsets, and no member reads a topic that exists.')
-    : emptyState(
-        'No partition matches.',
-        h('a', { href: urlOf(withSearch(route, ''), 'partitions') }, 'Show all partitions'),
-      );
+function nothing({ partitions, coverage }: GroupView, route: Route): Markup {
+  if (partitions.length > 0)
+    return emptyState(
+      'No partition matches.',
+      h('a', { href: urlOf(withSearch(route, ''), 'partitions') }, 'Show all partitions'),
+    );
+  return lacksStore(coverage)
+    ? emptyState('The partitions cannot be read now.', 'They will appear as soon as they can be read.')
+    : emptyState('No partitions.', 'The group has no offsets, and no member reads a topic that exists.');
 }

@@ -1,7 +1,7 @@
 import type { GroupRow, TimeAxis } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { count } from '../format';
-import { ageText, badges, KINDS, lagText, outlook, state, trendText } from '../parts/groupFacts';
+import { ageText, badges, kindText, lagText, outlook, state, trendText } from '../parts/groupFacts';
 import { wordsOf } from '../parts/search';
 import type { SortKeys } from '../parts/sorting';
 import { spanText, sparkline } from '../parts/sparkline';
@@ -33,7 +33,8 @@ export function groupTable(groups: readonly GroupRow[], axis: TimeAxis, route: R
       cell: (group) => [ageText(group), unit(' behind')],
     },
     {
-      title: spanText(axis, groups[0]?.curve[1].length ?? 0),
+      // Rows from before a restart of the server have longer curves than the axis.
+      title: spanText(axis, Math.min(...groups.map(({ curve }) => curve[1].length))),
       classes: 'curve',
       cell: ({ curve }) => [sparkline(curve)],
     },
@@ -65,12 +66,6 @@ function subject(group: GroupRow, words: readonly string[], nowMs: number): Chil
       h('a', { href: urlOf(routeTo(group.group)) }, name(group.group)),
       ...badges(group, nowMs),
     ),
-    h(
-      'div.detail',
-      {},
-      KINDS[group.kind],
-      topics.length === 0 ? null : ' · ',
-      ...someOf(topics, TOPICS_SHOWN),
-    ),
+    h('div.detail', {}, kindText(group), topics.length === 0 ? null : ' · ', ...someOf(topics, TOPICS_SHOWN)),
   ];
 }

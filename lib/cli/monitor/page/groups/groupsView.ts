@@ -1,6 +1,7 @@
-import type { GroupRow, TimeAxis } from '../../views';
+import { isFullyRead, type GroupRow, type TimeAxis } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
-import { count, counted, lagCount } from '../format';
+import { count, counted } from '../format';
+import { lagText, totalLag } from '../parts/groupFacts';
 import { pageOf } from '../parts/paging';
 import { searchBox, wordsOf } from '../parts/search';
 import { emptyState } from '../parts/text';
@@ -9,7 +10,7 @@ import { groupTable } from './groupTable';
 
 export const GROUPS_TITLE = 'Consumer groups';
 
-/** @param isComplete - false if an error or an outage may have kept groups off the list */
+/** @param isComplete - false if an outage may have kept groups off the list */
 export function groupsView(
   groups: readonly GroupRow[],
   axis: TimeAxis,
@@ -25,7 +26,9 @@ export function groupsView(
   const { items, pager } = pageOf('groups', found, route);
   const content = (): Markup => {
     if (groups.length === 0) return noGroups(isComplete);
-    return found.length === 0 ? noMatch(matching.length, route) : groupTable(items, axis, route, nowMs);
+    return found.length === 0
+      ? noMatch(matching.length, route, isComplete)
+      : groupTable(items, axis, route, nowMs);
   };
   return [
     h(
@@ -35,7 +38,7 @@ export function groupsView(
         'div',
         {},
         h('h1', { id: 'groups', tabindex: -1 }, GROUPS_TITLE),
-        h('p.overview', {}, ...overview(groups, route)),
+        h('p.overview', {}, ...overview(groups, route, isComplete)),
       ),
       searchBox('Search by group or topic', route.search, found.length, groups.length, 'group'),
     ),
@@ -43,20 +46,25 @@ export function groupsView(
   ];
 }
 
-function overview(groups: readonly GroupRow[], route: Route): Child[] {
+function overview(groups: readonly GroupRow[], route: Route, isComplete: boolean): Child[] {
   if (groups.length === 0) return [];
   const judged = (verdict: GroupRow['verdict']): number =>
     groups.filter((one) => one.verdict === verdict).length;
   const tally = (n: number, text: string): string => `${n === 0 ? 'none' : count(n)} ${text}`;
   const ifAny = (n: number, text: string): string[] => (n === 0 ? [] : [tally(n, text)]);
-  const lag = groups.reduce((sum, group) => sum + (group.lag ?? 0), 0);
+  // A group that cannot be read may have lag or be in trouble, so report a zero only if all were read.
+  const areAllRead = isComplete && groups.every(isFullyRead);
+  const alarms = areAllRead ? (n: number, text: string) => [tally(n, text)] : ifAny;
+  const total = totalLag(groups.map(({ lag }) => lag));
+  const isLagKnown = total !== null && (total > 0 || areAllRead);
+  const isLagComplete = isComplete && groups.every((group) => group.isLagComplete);
   const href = urlOf({ ...route, hidesStopped: !route.hidesStopped, pages: {} });
   const parts = [
-    counted(groups.length, 'group'),
-    `total lag ${groups.every(({ isLagComplete }) => isLagComplete) ? '' : '≥ '}${lagCount(lag)}`,
+    `${isComplete ? '' : 'at least '}${counted(groups.length, 'group')}`,
+    `total lag ${isLagKnown ? lagText({ lag: total, isLagComplete }) : 'unknown'}`,
     ...ifAny(groups.filter(({ outOfRange }) => outOfRange > 0).length, 'out of range'),
-    tally(judged('stalled'), 'stalled'),
-    tally(judged('falling-behind'), 'falling behind'),
+    ...alarms(judged('stalled'), 'stalled'),
+    ...alarms(judged('falling-behind'), 'falling behind'),
     ...ifAny(judged('unknown'), 'not known yet'),
     ...ifAny(judged('stopped'), 'stopped').map((text) =>
       h('a', { href }, `${route.hidesStopped ? 'show' : 'hide'} ${text}`),
@@ -66,14 +74,17 @@ function overview(groups: readonly GroupRow[], route: Route): Child[] {
 }
 
 /** @param hidden - the number of stopped groups that match the search, but are hidden */
-function noMatch(hidden: number, route: Route): Markup {
+function noMatch(hidden: number, route: Route, isComplete: boolean): Markup {
+  const gap = isComplete ? null : 'Some groups cannot be listed now, and may match. ';
   if (hidden === 0)
     return emptyState(
-      'No group or topic matches.',
+      isComplete ? 'No group or topic matches.' : 'None of the listed groups matches.',
+      gap,
       h('a', { href: urlOf(routeTo(null)) }, 'Show all groups'),
     );
   return emptyState(
     'Only stopped groups match, and they are hidden.',
+    gap,
     h('a', { href: urlOf({ ...route, hidesStopped: false }) }, `Show ${counted(hidden, 'stopped group')}`),
   );
 }

@@ -1,21 +1,22 @@
-import type { GroupRow, GroupsView, GroupView, Status } from '../../views';
+import {
+  isFullyRead,
+  type Events,
+  type GroupRow,
+  type GroupsView,
+  type GroupView,
+  type Status,
+} from '../../views';
 import type { Ending, FeedEvent } from './Feed';
+import { Memory } from './Memory';
 
 /**
  * The page warns that its data is late once the data is older than twice the server's update interval plus this margin.
  */
 const LATE_MARGIN_MS = 15_000;
-/** How many visited groups are cached, to be shown while the server is unreachable. */
-const KEPT_GROUPS = 10;
-
-interface Kept<View> {
-  readonly view: View;
-  readonly readAtMs: number | null;
-}
 
 /**
- * How current the view is. With `partial` and `stale`, the server polls on time, but cannot read some or all of the
- * groups in the view.
+ * How current the view is. With `partial` and `stale`, the server polls on time, but cannot read some or all of
+ * what belongs in the view.
  */
 export type Condition =
   'connecting' | 'reading' | 'live' | 'partial' | 'stale' | 'late' | 'unreachable' | Ending;
@@ -37,8 +38,7 @@ export class Figures {
   absence: 'missing' | 'unlisted' | null = null;
   /** The name of the group being shown, or null for the list of groups. */
   #name: string | null;
-  #keptList: Kept<GroupsView> | undefined;
-  readonly #keptGroups = new Map<string, Kept<GroupView>>();
+  readonly #memory = new Memory();
   #ending: Ending | null = null;
   /** When the poll that produced the view began, on the server's clock. */
   #readAtMs: number | null = null;
@@ -55,43 +55,52 @@ export class Figures {
       this.status = event.data;
       this.#skewMs = event.data.nowMs - Date.now();
     } else if (event.name === 'groups') {
-      this.groups = event.data;
-      this.#readAtMs = this.status?.readAtMs ?? null;
-    } else if (event.name === 'group' && event.data.exists === null) {
-      // Keep the previous figures and their age. A server that has restarted during an outage has no newer ones.
-      this.absence = 'unlisted';
+      this.#memory.takeList(event.data, this.#polledAtMs);
+      this.#show();
     } else if (event.name === 'group') {
-      this.group = event.data.exists ? event.data : null;
-      this.outline = null;
-      this.absence = event.data.exists ? null : 'missing';
-      this.#readAtMs = this.status?.readAtMs ?? null;
+      this.#takeGroup(event.data);
+      this.#show();
     }
     this.#recall();
   }
 
   turnTo(name: string | null): void {
-    const readAtMs = this.#readAtMs;
-    if (this.groups !== null) this.#keptList = { view: this.groups, readAtMs };
-    if (this.group !== null && this.#name !== null) {
-      this.#keptGroups.delete(this.#name);
-      this.#keptGroups.set(this.#name, { view: this.group, readAtMs });
-      for (const old of [...this.#keptGroups.keys()].slice(0, -KEPT_GROUPS)) this.#keptGroups.delete(old);
-    }
     this.#name = name;
     this.groups = this.group = this.outline = this.absence = null;
     this.#recall();
   }
 
-  /** Falls back on cached data, with its original age, if the server is unreachable or has no data for the view. */
+  #takeGroup(data: Events['group']): void {
+    if (data.exists) {
+      this.absence = null;
+      this.#memory.takeGroup(data, this.#polledAtMs);
+    } else {
+      this.absence = data.exists === null ? 'unlisted' : 'missing';
+      if (this.absence === 'missing' && this.#name !== null) this.#memory.forget(this.#name);
+    }
+  }
+
+  /** When the server's latest poll began. The server sends its status before each view. */
+  get #polledAtMs(): number {
+    return this.status?.readAtMs ?? this.nowMs;
+  }
+
+  /** Falls back on the last known figures if the server is unreachable, or has not read the cluster yet. */
   #recall(): void {
-    const isDataComing = this.#ending === null && this.status?.readAtMs !== null && this.absence === null;
-    if (this.hasView || isDataComing) return;
-    const list = this.#keptList;
-    const kept = this.#name === null ? undefined : this.#keptGroups.get(this.#name);
-    if (this.#name === null) this.groups = list?.view ?? null;
-    else if (kept !== undefined) this.group = kept.view;
-    else this.outline = list?.view.groups.find(({ group }) => group === this.#name) ?? null;
-    this.#readAtMs = (kept ?? list)?.readAtMs ?? null;
+    const isDataComing = this.#ending === null && this.status?.readAtMs !== null;
+    if (!this.hasView && !isDataComing) this.#show();
+  }
+
+  #show(): void {
+    const name = this.#name;
+    const list = name === null ? this.#memory.list : undefined;
+    const group = name === null ? undefined : this.#memory.group(name);
+    const row = name === null || group !== undefined ? undefined : this.#memory.row(name);
+    this.groups = list?.view ?? null;
+    this.group = group?.view ?? null;
+    this.outline = row?.view ?? null;
+    this.#readAtMs =
+      this.absence === 'missing' ? this.#polledAtMs : ((list ?? group ?? row)?.readAtMs ?? null);
   }
 
   get hasView(): boolean {
@@ -107,8 +116,9 @@ export class Figures {
   get age(): { readonly ms: number; readonly isMixed: boolean } | null {
     const readAtMs = this.#readAtMs;
     if (readAtMs === null || !this.hasView) return null;
-    const times = new Set(this.#rows.map(({ staleSinceMs }) => staleSinceMs ?? readAtMs));
-    return { ms: this.nowMs - Math.min(readAtMs, ...times), isMixed: times.size > 1 };
+    const times = this.#rows.map(({ staleSinceMs }) => staleSinceMs ?? readAtMs);
+    const oldestMs = Math.min(readAtMs, ...times);
+    return { ms: this.nowMs - oldestMs, isMixed: times.some((ms) => ms > oldestMs) };
   }
 
   get condition(): Condition {
@@ -119,9 +129,20 @@ export class Figures {
     if (readAtMs === null) return 'reading';
     if (this.hasView && this.nowMs - readAtMs > 2 * intervalMs + LATE_MARGIN_MS) return 'late';
     if (this.absence === 'unlisted') return 'stale';
-    const stale = this.#rows.filter(({ staleSinceMs }) => staleSinceMs !== null).length;
-    if (stale === 0) return 'live';
-    return stale < this.#rows.length ? 'partial' : 'stale';
+    if (!this.hasView) return 'connecting';
+    const current = this.#rows.filter(({ staleSinceMs }) => staleSinceMs === null);
+    if (this.unlisted.length === 0 && this.#rows.every(isFullyRead)) return 'live';
+    return current.length > 0 ? 'partial' : 'stale';
+  }
+
+  /** The stores whose groups may be missing from the list. Empty on a group's page. */
+  get unlisted(): GroupsView['unlisted'] {
+    return this.groups?.unlisted ?? [];
+  }
+
+  /** True if the list shows all groups that exist now. */
+  get isListComplete(): boolean {
+    return this.unlisted.length === 0 && ['live', 'partial', 'stale'].includes(this.condition);
   }
 
   /** The summaries of the groups in the view. */

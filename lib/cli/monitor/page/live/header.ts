@@ -1,3 +1,4 @@
+import { isFullyRead, type GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { duration } from '../format';
 import { errorList } from '../parts/errorList';
@@ -41,8 +42,12 @@ export function header({ status, condition, age }: Figures): Markup {
 }
 
 /** Renders the notices that explain why the data is stale or incomplete. */
-export function warnings({ status, condition, age, group, absence }: Figures): Child[] {
+export function warnings({ status, condition, age, group, absence, unlisted }: Figures): Child[] {
   const warning = WARNINGS[condition];
+  const gap =
+    unlisted.length === 0 ? null : 'Some groups cannot be listed now, so the list may be incomplete.';
+  // A group's page lists that group's errors, unless the server knows nothing of the group.
+  const own = absence === null ? group : null;
   const ageNote = age === null ? '' : ` What you see is ${ageText(age)}.`;
   return [
     warning === undefined
@@ -53,14 +58,18 @@ export function warnings({ status, condition, age, group, absence }: Figures): C
           // Give the role `alert` only to the warning, not to the text after it. That text contains the age of the
           // data, which changes every second, and screen readers announce an alert again whenever it changes.
           h('strong', { role: 'alert' }, warning),
+          gap === null ? null : ` ${gap}`,
           `${ageNote} ${condition === 'refused' ? 'Reload the page to enter it.' : 'The page recovers by itself.'}`,
           condition === 'unreachable' ? h('p.detail', {}, status?.failure ?? '') : null,
         ),
-    // Omit the cluster-wide errors on a group's page, which lists that group's errors itself, unless it is from the cache.
-    warning === undefined && (group === null || absence === 'unlisted')
-      ? errorList(status?.errors ?? [])
-      : null,
+    warning === undefined ? errorList(gap ?? errorTitle(own), (own ?? status)?.errors ?? []) : null,
   ];
+}
+
+function errorTitle(group: GroupView | null): string {
+  return group !== null && isFullyRead(group.summary) && group.coverage.unread.includes('zookeeper')
+    ? 'ZooKeeper cannot be read, so these figures come from the brokers alone.'
+    : 'Some figures are missing or old.';
 }
 
 function ageText({ ms, isMixed }: NonNullable<Figures['age']>): string {

@@ -6,11 +6,13 @@ import { badge, type Tone } from './text';
 
 /* Labels and badges for a group, shared by the list of groups and the page of a single group. */
 
-export const KINDS: Readonly<Record<GroupRow['kind'], string>> = {
+const KINDS: Readonly<Record<NonNullable<GroupRow['kind']>, string>> = {
   zookeeper: 'ZooKeeper',
   coordinator: 'Coordinator',
   both: 'ZooKeeper and coordinator',
 };
+
+const SOURCES = { zookeeper: 'ZooKeeper', kafka: 'the coordinator', logs: 'the ends of some logs' };
 
 const OUTLOOKS: Readonly<Record<Verdict, readonly [string, Tone]>> = {
   stalled: ['Stalled', 'bad'],
@@ -28,6 +30,15 @@ const OUTLOOKS: Readonly<Record<Verdict, readonly [string, Tone]>> = {
  */
 export function state(group: GroupRow): Markup {
   return h('span.state', {}, group.state);
+}
+
+export function kindText({ kind }: GroupRow): string {
+  return kind === null ? 'Kind unknown' : KINDS[kind];
+}
+
+/** The sum of the known lags, or null if none is known. */
+export function totalLag(lags: readonly (number | null)[]): number | null {
+  return lags.reduce((sum, lag) => (lag === null ? sum : (sum ?? 0) + lag), null);
 }
 
 export function lagText({ lag, isLagComplete }: Pick<GroupRow, 'lag' | 'isLagComplete'>): string {
@@ -58,13 +69,17 @@ export function trendText({ trend, verdict, isKeepingUp }: GroupRow): string {
   return (verdict === 'catching-up' ? trend < 0 : trend > 0) ? rate(trend) : '';
 }
 
+function gapsText({ coverage }: GroupRow): string {
+  return `Not read: ${coverage.gaps.map((source) => SOURCES[source]).join(', ')}.`;
+}
+
 /** Renders a badge for each unusual condition of a group. */
 export function badges(group: GroupRow, nowMs: number): Child[] {
   const { staleSinceMs, unowned, stalled, findings, migrationPhase, unsubscribed, outOfRange, verdict } =
     group;
   // A group without members is expected to have no partition owners. So show the badges for unowned partitions and
   // other ownership problems only if the group is known to be running.
-  const isRunning = group.state !== 'Empty' && group.members > 0;
+  const isRunning = group.state !== 'Empty' && (group.members ?? 0) > 0;
   return [
     staleSinceMs === null
       ? null
@@ -73,6 +88,7 @@ export function badges(group: GroupRow, nowMs: number): Child[] {
           {},
           badge(`${duration((nowMs - staleSinceMs) / 1000)} old`, 'warning', 'The group cannot be read now.'),
         ),
+    group.coverage.gaps.length === 0 ? null : badge('partly read', 'warning', gapsText(group)),
     outOfRange === 0
       ? null
       : badge(
