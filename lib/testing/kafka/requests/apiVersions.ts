@@ -21,12 +21,21 @@ type SupportedVersions = NonNullable<Response['apiKeys']>[number];
 const FIRST_WITH_SOFTWARE = 3;
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
+/**
+ * The request that a controller sends to brokers in ZooKeeper mode. Embedded brokers do not handle it, but they list it
+ * as real ones do, because clients tell ZooKeeper mode from KRaft by it.
+ */
+const LEADER_AND_ISR: Pick<Api<unknown, never>, 'key' | 'newest'> = {
+  key: 4,
+  newest: { '0.8': 0, '0.9': 0, '0.10.2': 0, '1.1': 1, '3.9': 7, '4': null },
+};
+
 export const apiVersionsHandler = requestHandler(apiVersions, {
-  respond({ clientSoftwareName, clientSoftwareVersion }, { header, versions }) {
+  respond({ clientSoftwareName, clientSoftwareVersion }, { header, generation, versions }) {
     const isNamed = SOFTWARE.test(clientSoftwareName) && SOFTWARE.test(clientSoftwareVersion);
     if (header.version >= FIRST_WITH_SOFTWARE && !isNamed) return { errorCode: INVALID_REQUEST, apiKeys: [] };
     // A features epoch of 0 with no features means that the cluster supports feature flags but has none.
-    return { errorCode: NONE, apiKeys: supportedVersions(versions), finalizedFeaturesEpoch: 0 };
+    return { errorCode: NONE, apiKeys: listedVersions(generation, versions), finalizedFeaturesEpoch: 0 };
   },
 
   fail: (_request, errorCode) => ({ errorCode, apiKeys: [] }),
@@ -40,13 +49,19 @@ export function unsupportedApiVersions(
   generation: Generation,
   versions: RequestContext['versions'],
 ): Response {
-  const own = supportedVersions(versions).filter(({ apiKey }) => apiKey === apiVersions.key);
+  const own = listedVersions(generation, versions).filter(({ apiKey }) => apiKey === apiVersions.key);
   return { errorCode: UNSUPPORTED_VERSION, apiKeys: isSince(generation, '3.9') ? own : [] };
 }
 
-function supportedVersions(versions: RequestContext['versions']): readonly SupportedVersions[] {
-  const supported = [...versions].sort(([a], [b]) => a - b);
-  return supported.map(([apiKey, { min, max }]) => ({
+function listedVersions(
+  generation: Generation,
+  versions: RequestContext['versions'],
+): readonly SupportedVersions[] {
+  const listed = [...versions];
+  const newest = LEADER_AND_ISR.newest[generation];
+  if (newest !== null) listed.push([LEADER_AND_ISR.key, { min: 0, max: newest }]);
+  listed.sort(([a], [b]) => a - b);
+  return listed.map(([apiKey, { min, max }]) => ({
     apiKey,
     // Kafka 4 rejects the oldest Produce versions, but still lists them in its ApiVersions response. The reason is that
     // librdkafka disables compression unless Produce version 0 is listed.

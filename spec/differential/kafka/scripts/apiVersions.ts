@@ -3,11 +3,14 @@ import type { Script } from '../script';
 import { CLIENT_ID, SILENCE_MS, type Stage } from '../Stage';
 
 const SOFTWARE = { clientSoftwareName: 'spec', clientSoftwareVersion: '1.0' };
+/** The key of the request that only brokers in ZooKeeper mode list. */
+const LEADER_AND_ISR = 4;
 
 async function run(stage: Stage): Promise<void> {
-  const served = new Set(
-    Object.keys(stage.release.versions).map((name) => stage.definitions.api(name).request.apiKey),
-  );
+  const served = new Set([
+    ...Object.keys(stage.release.versions).map((name) => stage.definitions.api(name).request.apiKey),
+    LEADER_AND_ISR,
+  ]);
   const arrange = (parts: readonly Part[]): Part[] =>
     onlyOf(stage.release.generation === '4' ? withoutFeatures(parts) : parts, served);
   const versions = stage.versions('ApiVersions');

@@ -20,6 +20,18 @@ describe('ApiVersions', () => {
     },
   );
 
+  it.each([
+    ['0.10.2', [0]],
+    ['1.1', [1]],
+    ['3.9', [7]],
+    ['4', []],
+  ] as const)('lists LeaderAndIsr only in ZooKeeper mode (Kafka %s)', async (generation, newest) => {
+    await using brokers = await TestBrokers.start({ generation });
+    const client = await brokers.client();
+    const { apiKeys } = await client.request(apiVersions, 0, {});
+    expect(apiKeys.filter(({ apiKey }) => apiKey === 4).map(({ maxVersion }) => maxVersion)).toEqual(newest);
+  });
+
   it('returns no features from version 3 on', async () => {
     await using brokers = await TestBrokers.start();
     const client = await brokers.client();
