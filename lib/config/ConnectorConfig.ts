@@ -656,7 +656,8 @@ export interface ConnectorConfig {
 
   /**
    * How connections to brokers are secured. `SSL` encrypts them with TLS, `SASL_PLAINTEXT` logs in with SASL,
-   * and `SASL_SSL` does both. The brokers need a listener with the same protocol.
+   * and `SASL_SSL` does both. The brokers need a listener with the same protocol. It must be set if the
+   * settings have a login or a key or trust store for the brokers.
    * - Allowed: "PLAINTEXT", "SSL", "SASL_PLAINTEXT" or "SASL_SSL"
    * - Default: PLAINTEXT
    */

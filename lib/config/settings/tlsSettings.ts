@@ -9,7 +9,7 @@ export const TLS_SETTINGS = {
     choices: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'],
     default: 'PLAINTEXT',
     ignoreCase: true,
-    doc: 'How connections to brokers are secured. `SSL` encrypts them with TLS, `SASL_PLAINTEXT` logs in with SASL, and `SASL_SSL` does both. The brokers need a listener with the same protocol.',
+    doc: 'How connections to brokers are secured. `SSL` encrypts them with TLS, `SASL_PLAINTEXT` logs in with SASL, and `SASL_SSL` does both. The brokers need a listener with the same protocol. It must be set if the settings have a login or a key or trust store for the brokers.',
     source: 'org.apache.kafka.clients.CommonClientConfigs',
   },
   'ssl.truststore.type': {

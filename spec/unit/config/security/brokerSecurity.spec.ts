@@ -16,6 +16,23 @@ describe('security.protocol', () => {
     expect(resolve({})).toMatchObject({ security: { protocol: 'PLAINTEXT' }, warnings: [] });
   });
 
+  it.each([
+    'ssl.truststore.location',
+    'ssl.truststore.certificates',
+    'ssl.keystore.location',
+    'ssl.keystore.key',
+    'sasl.jaas.config',
+    'sasl.password',
+    'sasl.oauthbearer.token.endpoint.url',
+  ])('must be set if %s is, unless that is left unfilled', (name) => {
+    const value = name === 'sasl.jaas.config' ? PLAIN_LOGIN : 'https://made-up.invalid';
+    expect(problemsOf({ [name]: value })).toEqual([
+      withKeywords(`security.protocol: is missing … ${name} … PLAINTEXT if that is intended`),
+    ]);
+    for (const settings of [{ [name]: ' ' }, { [name]: value, 'security.protocol': 'PLAINTEXT' }])
+      expect(resolve(settings).security).toEqual({ protocol: 'PLAINTEXT' });
+  });
+
   it('uses the certificates of Node and checks the host name by default', () => {
     const { security, warnings } = resolve({ 'security.protocol': 'ssl' });
     expect(security.protocol).toBe('SSL');
@@ -40,6 +57,7 @@ describe('security.protocol', () => {
 
   it('causes warnings about settings that it does not use, and their files are not read', () => {
     const { security, warnings } = resolve({
+      'security.protocol': 'PLAINTEXT',
       ...PLAIN,
       'ssl.truststore.location': '/nonexistent',
       'ssl.key.password': 'x',
@@ -143,7 +161,12 @@ describe('All problems', () => {
     expect(shown).toHaveLength(4);
     shown.push(...tlsProblemsOf({ 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': key }));
     shown.push(
-      ...resolve({ ...secrets, 'sasl.jaas.config': PLAIN_LOGIN, 'zookeeper.auth': undefined }).warnings,
+      ...resolve({
+        'security.protocol': 'PLAINTEXT',
+        ...secrets,
+        'sasl.jaas.config': PLAIN_LOGIN,
+        'zookeeper.auth': undefined,
+      }).warnings,
     );
     const body = key.split('\n')[1] ?? '';
     for (const text of shown) {
