@@ -147,7 +147,8 @@ export class GroupAdmin {
    * store (ZooKeeper, Kafka) that holds offsets of the group or that its members will read. It then reads them back to
    * check them.
    *
-   * @throws ConnectorError GROUP_ACTIVE, COMMIT_FAILED
+   * @throws ConnectorError GROUP_ACTIVE, COMMIT_FAILED; CONFIG_INVALID if the store is unclear, or if an offset beyond
+   * the end or a time in the future would skip messages
    */
   async resetOffsets(group: string, options: ResetOptions): Promise<OffsetReset> {
     assertOptions('resetOffsets', options, ['topics', 'to', 'execute']);
@@ -199,7 +200,8 @@ export class GroupAdmin {
    *
    * The offsets are deleted from both ZooKeeper and Kafka, unless `offsets.storage` names one of the two.
    *
-   * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE, MIGRATION_BLOCKED; CONFIG_INVALID for a topic without offsets
+   * @throws ConnectorError GROUP_NOT_FOUND, GROUP_ACTIVE, MIGRATION_BLOCKED; CONFIG_INVALID for a topic without offsets,
+   * or if the store is unclear
    */
   async deleteOffsets(
     group: string,

@@ -7,7 +7,7 @@ import { progressOf, type ClusterAccess } from './cluster/ClusterAccess';
 import { groupError } from './groups/Coordinators';
 import type { GroupInKafka } from './groups/kafkaGroups';
 import { STORES } from './groups/positions';
-import { assertExists, readStoppedGroup } from './groups/readGroups';
+import { assertExists, readStoppedGroup, warnOfUnseenMembers } from './groups/readGroups';
 import { removeGroupNodes, removeTracesOfOffsets } from './groups/removeGroupNodes';
 import type { DeletedGroup } from './types';
 
@@ -18,6 +18,7 @@ import type { DeletedGroup } from './types';
  */
 export async function deleteGroup(access: ClusterAccess, group: string): Promise<DeletedGroup> {
   const record = await readStoppedGroup(access, group);
+  warnOfUnseenMembers(access, record);
   assertExists(access, record);
   const { zookeeper, kafka } = record;
   const stores = STORES.filter((store) => record[store] !== null && (access.storage ?? store) === store);

@@ -29,6 +29,7 @@ import {
   type GroupRecord,
 } from './groups/readGroups';
 import { removeOffsetNodes, removeTracesOfOffsets } from './groups/removeGroupNodes';
+import { assertNoHiddenZookeeper } from './groups/unclearStore';
 import type { DeletedOffset, OffsetDeletion } from './types';
 
 type Selection = readonly (string | TopicPartition)[];
@@ -113,6 +114,7 @@ async function planOf(
       'To delete only those in ZooKeeper, set offsets.storage (--offsets-storage) to zookeeper';
     throw new ConnectorError('BROKER_ERROR', text);
   }
+  assertNoHiddenZookeeper(access, record);
   warnOfUnseenMembers(access, record);
   if (plan.length < stored.length)
     logger.warn(

@@ -13,6 +13,9 @@ import { assertExists, type GroupRecord } from './groups/readGroups';
 import { recreatedTopics } from './groups/recreatedTopics';
 import type { ResetOptions, ResetTarget } from './types';
 
+/** A time that is less than this ahead may be the "now" of another machine. */
+const CLOCK_SKEW_MS = 60_000;
+
 /** The start and end offsets of a partition's log. */
 export interface LogRange extends TopicPartition {
   readonly start: number;
@@ -76,8 +79,8 @@ export async function logRanges(
 }
 
 /**
- * Returns a function that gives the offset to which a partition should be reset. The offset is not checked, so it may
- * be outside the partition's log.
+ * Returns a function that gives the offset to which a partition should be reset. The offset may be outside the
+ * partition's log, but an explicit offset or a time is refused if it would skip messages by mistake.
  */
 export async function targetOffsets(
   access: ClusterAccess,
@@ -85,10 +88,9 @@ export async function targetOffsets(
   logs: readonly LogRange[],
   to: ResetTarget,
 ): Promise<(log: LogRange) => number> {
-  if (types.isDate(to) && to.getTime() > Date.now())
-    access.logger.warn(`${to.toISOString()} is in the future, which skips all messages`);
-  if (typeof to === 'string' || types.isDate(to)) return offsetsAt(access, logs, to);
-  if ('offset' in to) return () => to.offset;
+  if (typeof to === 'string') return offsetsAt(access, logs, to);
+  if (types.isDate(to)) return notInFuture(to, logs, await offsetsAt(access, logs, to));
+  if ('offset' in to) return notBeyondEnd(access, record, logs, () => to.offset);
   const positions = positionsOf(record, access.storage);
   const shifted = logs.map((log) => positions.get(keyOf(log))).filter((stored) => stored !== undefined);
   const [recreated] = await recreatedTopics(access, record.group, shifted);
@@ -125,6 +127,41 @@ export async function offsetsAt(
     // Cap the result at the known end offset, because the log may have grown since that was read.
     return Math.min(offset, log.end);
   };
+}
+
+/**
+ * Returns `offsetOf`, unless it gives an offset beyond the end of a log with messages that the group may not have read.
+ * Such an offset is mistyped or belongs to another log, and using the end instead would skip those messages.
+ */
+export function notBeyondEnd(
+  { storage }: ClusterAccess,
+  record: GroupRecord,
+  logs: readonly LogRange[],
+  offsetOf: (log: LogRange) => number,
+): (log: LogRange) => number {
+  const positions = positionsOf(record, storage);
+  const hasUnread = (log: LogRange): boolean =>
+    log.start < log.end && positions.get(keyOf(log))?.[0].offset !== log.end;
+  const beyond = logs.filter((log) => offsetOf(log) > log.end && hasUnread(log));
+  const [first] = beyond;
+  if (first === undefined) return offsetOf;
+  throw wrongArguments([
+    `the offset is beyond the end of ${namesOf(beyond)}, which would skip all messages there: ${keyOf(first)} ends at ` +
+      `${first.end}, not ${offsetOf(first)}. Give an offset inside the log, or reset to latest (--to-latest)`,
+  ]);
+}
+
+/** Returns `offsetOf`, unless `time` is in the future and no message is that late. */
+function notInFuture(
+  time: Date,
+  logs: readonly LogRange[],
+  offsetOf: (log: LogRange) => number,
+): (log: LogRange) => number {
+  if (time.getTime() <= Date.now() + CLOCK_SKEW_MS || logs.some((log) => offsetOf(log) < log.end))
+    return offsetOf;
+  throw wrongArguments([
+    `${time.toISOString()} is in the future, which would skip all messages. A time without a zone is in UTC`,
+  ]);
 }
 
 function noOffset({ topic, partition }: TopicPartition): ConnectorError {

@@ -21,8 +21,8 @@ const SILENT_SERVERS = 3;
 
 /**
  * Settings for group members. They are not passed to `setUpClient`, so that any consumer's properties file is accepted,
- * even one with an assignor that a connector would reject. `setUpAdmin` itself reads two of them: `offsets.storage` and
- * `auto.commit.interval.ms`.
+ * even one with an assignor that a connector would reject. `setUpAdmin` itself reads three of them: `group.membership`,
+ * `offsets.storage` and `auto.commit.interval.ms`.
  */
 const IGNORED_SETTINGS = Object.entries<Setting>({
   ...GROUP_SETTINGS,
@@ -60,6 +60,7 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
     ...client,
     usesZookeeper,
     storage: storageIn(properties, usesZookeeper),
+    isAtBrokers: isAtBrokers(properties.get('group.membership'), usesZookeeper),
     commitIntervalMs: commitIntervalIn(properties.get('auto.commit.interval.ms')),
     codecs: codecsWith(options.codecs ?? {}),
     signal: options.signal ?? new AbortController().signal,
@@ -77,6 +78,11 @@ export function setUpAdmin(settings: AdminSettings, options: AdminOptions): Admi
 function commitIntervalIn(value: unknown): number | undefined {
   const ms = Number(value);
   return ms > 0 ? ms : undefined;
+}
+
+function isAtBrokers(membership: unknown, usesZookeeper: boolean): boolean {
+  const read = readSettingValue(GROUP_SETTINGS['group.membership'], membership);
+  return 'value' in read && (read.value === 'coordinator' || (read.value === 'none' && !usesZookeeper));
 }
 
 function storageIn(given: ReadonlyMap<string, unknown>, usesZookeeper: boolean): OffsetsStorage | null {

@@ -110,7 +110,7 @@ it('names the permission if the client may describe neither the group nor the of
   });
   const servers = serversOf(cluster);
   await cluster.createTopic('t');
-  const admin = new GroupAdmin({ 'bootstrap.servers': servers }, LONG_TIMEOUT);
+  const admin = new GroupAdmin({ 'bootstrap.servers': servers, 'offsets.storage': 'kafka' }, LONG_TIMEOUT);
   await admin.importOffsets('g', [OFFSET]);
   const zookeeper = await cluster.zookeeper();
   for (const [resource, user, operation] of [

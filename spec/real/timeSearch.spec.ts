@@ -115,7 +115,9 @@ describe.each(['2.8.2', '4.4.0'])('a search by time on Kafka %s', (kafka) => {
       code: 0,
       stdout: expected.map((offset) => `${offset},`).join(''),
     });
-    const plan = await zkconsumer(`reset-offsets -b ${servers} --group g --topic ${topic} --by-duration 1h`);
+    const plan = await zkconsumer(
+      `reset-offsets -b ${servers} --group g --topic ${topic} --by-duration 1h --offsets-storage kafka`,
+    );
     expect(plan).toMatchObject({ code: 0 });
     expect(columnsOf(plan, 'NEW-OFFSET')).toEqual([String(first)]);
   });

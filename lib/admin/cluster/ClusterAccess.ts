@@ -16,6 +16,8 @@ export interface AdminSetup extends ClientSetup {
   readonly usesZookeeper: boolean;
   /** The `offsets.storage` setting, or null if the user did not set it. */
   readonly storage: OffsetsStorage | null;
+  /** True if `group.membership` shows that the group does not use ZooKeeper. */
+  readonly isAtBrokers: boolean;
   /** The `auto.commit.interval.ms` setting, or undefined if the user did not set it. */
   readonly commitIntervalMs: number | undefined;
   readonly codecs: Codecs;

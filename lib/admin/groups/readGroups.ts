@@ -144,7 +144,6 @@ export async function readStoppedGroup(access: ClusterAccess, group: string): Pr
     throw new ConnectorError('GROUP_ACTIVE', text);
   }
   assertComplete(record);
-  warnOfUnseenMembers(access, record);
   return record;
 }
 

@@ -127,8 +127,8 @@ export const deleteGroup: Command = {
     await (values.json
       ? terminal.printJson(deleted)
       : terminal.print([`Deleted ${deleted.group} from ${namesOf(deleted.stores)}.`]));
-    if (deleted.stores.includes('kafka'))
-      terminal.note('To restore it from an export, give import-offsets the option --offsets-storage kafka.');
+    const store = deleted.stores.includes('kafka') ? 'kafka' : 'zookeeper';
+    terminal.note(`To restore it from an export, give import-offsets the option --offsets-storage ${store}.`);
     return EXIT.ok;
   },
 };

@@ -118,7 +118,7 @@ it('fails if Kafka refuses single partitions', async () => {
     if (step === 'deleting offsets') group.cluster.deleteTopic('old');
   };
   const admin = new GroupAdmin(
-    { 'bootstrap.servers': group.bootstrapServers },
+    { 'bootstrap.servers': group.bootstrapServers, 'offsets.storage': 'kafka' },
     { ...LONG_TIMEOUT, onProgress },
   );
   await expect(admin.deleteOffsets('g', ['old'], { execute: true })).rejects.toThrow(
@@ -129,9 +129,10 @@ it('fails if Kafka refuses single partitions', async () => {
 it('warns that it cannot see ZooKeeper without its address', async () => {
   await using cluster = await startCluster();
   await using group = await formerReader(cluster);
-  expect((await zkconsumer(`delete-offsets -t old -G g -b ${group.bootstrapServers}`)).stderr).toContain(
-    'the offsets in ZooKeeper are not changed',
-  );
+  expect(
+    (await zkconsumer(`delete-offsets -t old -G g -b ${group.bootstrapServers} --offsets-storage kafka`))
+      .stderr,
+  ).toContain('the offsets in ZooKeeper are not changed');
 });
 
 it('says what old brokers cannot do, before it changes anything', async () => {

@@ -34,7 +34,11 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 describe('during an election', () => {
-  const plan = (): Promise<unknown> => admin.resetOffsets('g', { topics: ['orders'], to: 'latest' });
+  const plan = (): Promise<unknown> =>
+    new GroupAdmin(
+      { 'zookeeper.connect': cluster.zookeeperConnect, 'offsets.storage': 'zookeeper' },
+      LONG_TIMEOUT,
+    ).resetOffsets('g', { topics: ['orders'], to: 'latest' });
   const PLAN = { partitions: [{ newOffset: 1 }, { newOffset: 1 }] };
 
   it('a reset waits for a leader that is not ready', async () => {
@@ -89,7 +93,7 @@ it('zkconsumer fits its tables to the terminal width without truncating names or
     );
     const list = await zkconsumer(`groups ${zookeeper}`, terminal);
     const plan = await zkconsumer(
-      `reset-offsets ${zookeeper} -G new-${group} -t ${LONG_TOPIC} --to-latest`,
+      `reset-offsets ${zookeeper} -G new-${group} -t ${LONG_TOPIC} --to-latest --offsets-storage zookeeper`,
       terminal,
     );
     const lines = [watch, list, plan].flatMap(({ stdout }) => stdout.split('\n'));
@@ -102,7 +106,7 @@ it('zkconsumer fits its tables to the terminal width without truncating names or
 });
 
 it('import-offsets reads standard input, and warns if the offsets belong to another group', async () => {
-  const command = `import-offsets ${zookeeper} -G copy --from-file -`;
+  const command = `import-offsets ${zookeeper} -G copy --offsets-storage zookeeper --from-file -`;
   const stdin = Readable.from([Buffer.from('billing,orders,0,1\n')]);
   expect(await zkconsumer(command, { stdin })).toMatchObject({
     code: 0,

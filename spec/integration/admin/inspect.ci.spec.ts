@@ -141,12 +141,10 @@ describe('the lag in seconds', () => {
 it('lists groups of both kinds, the worst first, each with its own age', async () => {
   const group = await AdminGroup.on(cluster);
   await group.commit([9, 9, 9]);
-  const inKafka = new GroupAdmin(
-    { 'zookeeper.connect': cluster.zookeeperConnect, 'offsets.storage': 'kafka' },
-    LONG_TIMEOUT,
-  );
-  await inKafka.resetOffsets('worst', { topics: [group.topic], to: { offset: 2 }, execute: true });
-  await admin().resetOffsets('best', { topics: [group.topic], to: 'latest', execute: true });
+  const adminOf = (store: 'zookeeper' | 'kafka'): GroupAdmin =>
+    new GroupAdmin({ 'zookeeper.connect': cluster.zookeeperConnect, 'offsets.storage': store }, LONG_TIMEOUT);
+  await adminOf('kafka').resetOffsets('worst', { topics: [group.topic], to: { offset: 2 }, execute: true });
+  await adminOf('zookeeper').resetOffsets('best', { topics: [group.topic], to: 'latest', execute: true });
   const { groups } = await admin().listGroups({ topic: group.topic });
   expect(groups.map((one) => [one.group, one.kind, one.lag, hours(one.lagSeconds)])).toEqual([
     ['worst', 'coordinator', 24, 8],

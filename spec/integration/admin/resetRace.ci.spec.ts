@@ -12,7 +12,7 @@ describe('a member that joins during a reset', () => {
     await using tap = await ZookeeperTap.start(cluster);
     const writing = tap.hold(({ op }) => op === 'setData');
     const reset = zkconsumer(
-      `reset-offsets --zookeeper ${tap.connectString} -G g --topic t --to-latest --execute`,
+      `reset-offsets --zookeeper ${tap.connectString} -G g --topic t --to-latest --offsets-storage zookeeper --execute`,
     );
     await writing.held;
     await using member = await LocalMember.start({
@@ -33,7 +33,7 @@ describe('a member that joins during a reset', () => {
     await using cluster = await startCluster({ kafka: '3.9', taps: true });
     await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
     cluster.produce('t', ['unread']);
-    const line = `reset-offsets --bootstrap-server ${cluster.taps.of(1).proxy.address} -G g --topic t --execute`;
+    const line = `reset-offsets --bootstrap-server ${cluster.taps.of(1).proxy.address} -G g --topic t --offsets-storage kafka --execute`;
     expect(await zkconsumer(`${line} --to-earliest`)).toMatchObject({ code: 0 });
     // The command asks for the ends of the log after it has found the group empty.
     const lookup = cluster.taps.of(1).hold('ListOffsets');

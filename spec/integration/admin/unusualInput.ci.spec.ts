@@ -52,7 +52,9 @@ it("a line break in a group's name does not start a line of an error", async () 
   const run = (line: string): ReturnType<typeof zkconsumer> =>
     zkconsumer([...line.split(' '), '--group', 'a/../b\nFORGED']);
   expect(
-    await run(`reset-offsets -b ${cluster.bootstrapServers} --topic t --to-earliest --execute`),
+    await run(
+      `reset-offsets -b ${cluster.bootstrapServers} --topic t --to-earliest --offsets-storage kafka --execute`,
+    ),
   ).toMatchObject({ code: 0 });
 
   const { stderr } = await run(`migrate status --zookeeper ${cluster.zookeeperConnect}`);

@@ -14,7 +14,10 @@ beforeEach(async () => {
     brokers: 2,
     topics: { old: { assignment: [[1]] }, fresh: { assignment: [[2]] } },
   });
-  admin = new GroupAdmin({ 'bootstrap.servers': cluster.bootstrapServers }, LONG_TIMEOUT);
+  admin = new GroupAdmin(
+    { 'bootstrap.servers': cluster.bootstrapServers, 'offsets.storage': 'kafka' },
+    LONG_TIMEOUT,
+  );
   address = `-b ${cluster.bootstrapServers}`;
   cluster.produce('old', [{ value: 'a', timestampMs: Date.now() - 7_200_000 }]);
   cluster.produce('fresh', ['a', 'b']);

@@ -119,7 +119,10 @@ describe('a number above 2^53', () => {
         partitions: topic.partitions.map((found) => ({ ...found, timestamp: HUGE })),
       })),
     }));
-    const admin = new GroupAdmin({ 'bootstrap.servers': group.bootstrapServers }, LONG_TIMEOUT);
+    const admin = new GroupAdmin(
+      { 'bootstrap.servers': group.bootstrapServers, 'offsets.storage': 'kafka' },
+      LONG_TIMEOUT,
+    );
     const reset = await admin.resetOffsets('other', { topics: ['t'], to: new Date(1), execute: true });
     expect(reset.partitions).toMatchObject([{ newOffset: 0 }]);
     expect(nanoseconds.count).toBeGreaterThan(0);

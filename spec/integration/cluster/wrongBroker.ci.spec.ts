@@ -61,7 +61,7 @@ describe('after brokers have swapped their addresses', () => {
     await using group = await TestGroup.on(cluster, GROUP);
     cluster.produce('t', ONE_EACH);
     const settings = { 'bootstrap.servers': group.bootstrapServers, 'client.id': 'member-admin' };
-    const admin = new GroupAdmin(settings, LONG_TIMEOUT);
+    const admin = new GroupAdmin({ ...settings, 'offsets.storage': 'kafka' }, LONG_TIMEOUT);
     await admin.resetOffsets(group.name, { topics: ['t'], to: 'earliest', execute: true });
     const [, ends] = await Promise.all([
       swapUntil(cluster.taps, 'ListOffsets'),

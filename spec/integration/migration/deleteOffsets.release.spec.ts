@@ -5,7 +5,7 @@ import { columnsOf, containing } from '../../support/zkconsumer';
 it('deletes the offsets of a switched group with their copy, so that the way back does not restore them', async () => {
   await using cluster = await startCluster({ topics: { old: 2 } });
   await using group = await CommandedGroup.on(cluster);
-  await group.run('reset-offsets -t old --to-earliest --execute');
+  await group.run('reset-offsets -t old --to-earliest --offsets-storage zookeeper --execute');
   await group.joinAndSwitch();
   expect(columnsOf(await group.run('members'), 'ASSIGNMENT')).toEqual(['t:0,1']);
   expect(await group.run('delete-offsets -t t --execute')).toMatchObject({

@@ -130,7 +130,11 @@ describe('the admin tools, after such a recreation,', () => {
 
 it("the admin tools store the topic's id with a group's first offsets", async () => {
   const offsets = [{ topic: group.topic, partition: 0, nextOffset: 2 }];
-  await group.admin.importOffsets(group.name, offsets, { execute: true });
+  const where = { 'zookeeper.connect': group.zookeeperConnect, 'bootstrap.servers': group.bootstrapServers };
+  await new GroupAdmin({ ...where, 'offsets.storage': 'zookeeper' }, LONG_TIMEOUT).importOffsets(
+    group.name,
+    offsets,
+  );
   topic.recreateWith('a', 'b', 'c');
   expect(await topic.readBy(group.join(IN_ZOOKEEPER))).toEqual(['a', 'b', 'c']);
 });

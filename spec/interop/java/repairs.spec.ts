@@ -54,7 +54,7 @@ describe.each([
         ]);
         return rows.map((row) => titles.map((title) => row[title]).join(' ')).sort();
       };
-      await run('reset-offsets -t orders,old --to-earliest --execute');
+      await run('reset-offsets -t orders,old --to-earliest --offsets-storage kafka --execute');
       await using first = await joinStatic(servers, protocol, 'pod-1');
       await using second = await joinStatic(servers, protocol, 'pod-2');
       await waitFor(() => first.owned.length === 1 && second.owned.length === 1, {
@@ -84,7 +84,7 @@ describe.each([
   );
 
   it("restores a group whose last offsets were deleted, from the table of Kafka's tool", async () => {
-    const group = `-b ${servers} -G stopped`;
+    const group = `-b ${servers} -G stopped --offsets-storage kafka`;
     await zkconsumer(`reset-offsets ${group} -t old --to-offset 1 --execute`);
     const tool = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand';
     const { stdout } = await runJavaMain(

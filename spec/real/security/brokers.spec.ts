@@ -136,10 +136,13 @@ describe.each(isFull() ? ['0.10.2.2', '3.9.1'] : ['3.9.1'])('with brokers of Kaf
 
         const reset = await zkconsumerWith(
           settings,
-          `reset-offsets ${where} --topic orders --to-offset 10 --execute`,
+          `reset-offsets ${where} --topic orders --to-offset 10 --offsets-storage ${option === 'zookeeper' ? option : 'kafka'} --execute`,
         );
         expect(reset).toMatchObject({ code: 0 });
-        const read = await zkconsumerWith(settings, `consume ${where} --topic orders --exit-at-end`);
+        const read = await zkconsumerWith(
+          settings,
+          `consume ${where} --topic orders --exit-at-end`,
+        );
         const wanted = produced.filter(({ offset }) => offset >= 10).map(({ value }) => value);
         expect(read.stdout.trim().split('\n').sort()).toEqual(wanted.sort());
         const described = await zkconsumerWith(settings, `describe ${where}`);

@@ -173,12 +173,14 @@ export class Stage {
    * Returns a `GroupAdmin` for running an operator's commands. For a ZooKeeper group, `offsets.storage` is set
    * explicitly, because the admin cannot detect the store before the group has committed an offset.
    */
-  admin(): GroupAdmin {
+  admin({ isNewGroup = false } = {}): GroupAdmin {
     const { kafka, group } = this.scene;
     const isInOneOfTwo = group.membership === 'zookeeper' && group.store !== 'dual';
     const addresses = addressesOf(this.#addresses, { ...group, kafka });
+    const ifUnclear = isNewGroup ? 'zookeeper' : undefined;
+    const withZookeeper = isInOneOfTwo ? group.store : ifUnclear;
     return new GroupAdmin(
-      { ...addresses, ...(isInOneOfTwo && { 'offsets.storage': group.store }) },
+      { ...addresses, 'offsets.storage': 'zookeeper.connect' in addresses ? withZookeeper : 'kafka' },
       { logger: null },
     );
   }

@@ -193,8 +193,13 @@ async function offsetsReset(stage: Stage): Promise<void> {
   await stage.pass();
 }
 
-async function resetOffsets(stage: Stage, topics: readonly string[], to: ResetTarget): Promise<void> {
-  const { partitions } = await stage.admin().resetOffsets(GROUP, { topics, to, execute: true });
+async function resetOffsets(
+  stage: Stage,
+  topics: readonly string[],
+  to: ResetTarget,
+  admin = stage.admin(),
+): Promise<void> {
+  const { partitions } = await admin.resetOffsets(GROUP, { topics, to, execute: true });
   for (const at of partitions)
     stage.record({ type: 'offset set', partition: keyOf(at), offset: at.newOffset });
 }
@@ -284,7 +289,13 @@ async function clusterReplaced(stage: Stage): Promise<void> {
   await stage.abandon('cluster');
   stage.record({ type: 'cluster replaced' });
   await stage.create(SCENE_TOPICS, 20);
-  if (stage.draw.chance(0.6)) await resetOffsets(stage, SCENE_TOPICS, { offset: stage.draw.one([1, 17]) });
+  if (stage.draw.chance(0.6))
+    await resetOffsets(
+      stage,
+      SCENE_TOPICS,
+      { offset: stage.draw.one([1, 17]) },
+      stage.admin({ isNewGroup: true }),
+    );
   await sleep(1_000 + stage.draw.number(stage.scene.group.sessionMs));
   stage.reroute();
   await stage.catchUp();
