@@ -1,3 +1,5 @@
+import { isUtf8 } from 'node:buffer';
+
 import { excerpt } from '../common/excerpt';
 import { printable } from '../common/printable';
 import type { Message } from '../common/types';
@@ -89,6 +91,8 @@ function envelopeOf({
   value,
 }: Message): object {
   const text = (bytes: Buffer | null): string | null => bytes?.toString() ?? null;
+  const isBinary = (bytes: Buffer | null): boolean => bytes !== null && !isUtf8(bytes);
+  const base64 = (bytes: Buffer | null): string | null => bytes?.toString('base64') ?? null;
   return {
     topic,
     partition,
@@ -100,6 +104,12 @@ function envelopeOf({
     ...(headers.length > 0 && { headers: headers.flatMap((header) => [header.key, text(header.value)]) }),
     key: text(key),
     payload: text(value),
+    // The fields above are kcat's, and lose bytes that are not UTF-8.
+    ...(isBinary(key) && { key_base64: base64(key) }),
+    ...(isBinary(value) && { payload_base64: base64(value) }),
+    ...(headers.some((header) => isBinary(header.value)) && {
+      headers_base64: headers.flatMap((header) => [header.key, base64(header.value)]),
+    }),
   };
 }
 

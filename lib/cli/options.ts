@@ -60,8 +60,8 @@ export const OPTIONS = {
     help: 'take the offsets from lines of topic,partition,offset; - is standard input',
   },
   'instance-id': { value: 'ID', help: 'the group.instance.id of a static member' },
-  execute: { help: 'carry out the plan' },
-  'dry-run': { help: 'only print the plan' },
+  execute: { help: 'make the change' },
+  'dry-run': { help: 'only print; change nothing' },
   'from-beginning': {
     help: 'without --group: start at the oldest message, as a new group does, instead of at the end',
   },
@@ -88,7 +88,7 @@ export const OPTIONS = {
   'max-messages': { value: 'N', short: 'c', help: 'exit after N messages' },
   'exit-at-end': {
     short: 'e',
-    help: 'exit at the end of the partitions; fails if a topic or partition does not exist',
+    help: 'exit at the end of the partitions, and without --group start at their beginning by default; fails if a topic or partition does not exist',
   },
 } as const satisfies Record<string, Option>;
 

@@ -1,3 +1,4 @@
+import type { GroupStart } from '../admin/groupStart';
 import { ConnectorError } from '../common/errors';
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
@@ -5,6 +6,9 @@ import type { SeekTarget } from '../common/positionTypes';
 import type { Message, TopicPartition } from '../common/types';
 import type { ZookeeperConsumerConnector } from '../ZookeeperConsumerConnector';
 import type { Start } from './optionValues';
+
+/** A start from the command line, or that of a group. */
+type AnyStart = Start | { readonly ofGroup: GroupStart };
 
 /**
  * Seeks the initially assigned partitions to `start` before they are fetched. Partitions that are created later are
@@ -14,7 +18,7 @@ import type { Start } from './optionValues';
  */
 export function seekAtStart(
   connector: ZookeeperConsumerConnector,
-  start: Start,
+  start: AnyStart,
   onFailure: (error: unknown) => void,
 ): void {
   let pending: ReadonlySet<string> | undefined;
@@ -59,25 +63,31 @@ export function fromStart(start: Start): (message: Message) => boolean {
 async function seekAll(
   connector: ZookeeperConsumerConnector,
   partitions: readonly TopicPartition[],
-  start: Start,
+  start: AnyStart,
 ): Promise<void> {
   // Seek in two batches: first one partition of each topic, then the rest. The first seek in a topic looks up the
   // leaders of all its partitions. If all seeks ran at once, each would repeat that lookup.
   const topics = [...groupBy(partitions, ({ topic }) => topic).values()];
   const rounds = [topics.map(([first]) => first), topics.flatMap((all) => all.slice(1))];
   /**
-   * Seeks all partitions, and resolves with their new positions. It waits for all running seeks to settle before it
-   * rejects, so that none is still in flight during a retry.
+   * Seeks all partitions for which `to` has a target, and resolves with their new positions. It waits for all running
+   * seeks to settle before it rejects, so that none is still in flight during a retry.
    */
-  const seekTo = async (to: (key: string) => SeekTarget['nextOffset']): Promise<Map<string, number>> => {
+  const seekTo = async (
+    to: (key: string) => SeekTarget['nextOffset'] | undefined,
+  ): Promise<Map<string, number>> => {
     for (const round of rounds) {
-      const seeks = round.map((at) => connector.seek({ ...at, nextOffset: to(keyOf(at)) }));
+      const seeks = round.flatMap((at) => {
+        const nextOffset = to(keyOf(at));
+        return nextOffset === undefined ? [] : [connector.seek({ ...at, nextOffset })];
+      });
       await Promise.allSettled(seeks);
       await Promise.all(seeks);
     }
     return new Map(connector.ownedPartitions().map((at) => [keyOf(at), at.nextOffset]));
   };
   if (typeof start === 'string') await seekTo(() => start);
+  else if ('ofGroup' in start) await seekTo((key) => start.ofGroup.get(key));
   else if ('timeMs' in start) await seekTo(() => new Date(start.timeMs));
   else {
     const firsts = await seekTo(() => 'smallest');

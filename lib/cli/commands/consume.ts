@@ -1,28 +1,18 @@
 import { assertTopicsExist } from '../../admin/assertTopicsExist';
+import { groupStart } from '../../admin/groupStart';
 import { errorCode } from '../../common/errorText';
 import type { KafkaStream, Message } from '../../common/types';
-import { ONLY_FOR_MEMBERS } from '../../config/configTable';
-import type { ConnectorSettings } from '../../config/ConnectorConfig';
 import { ZookeeperConsumerConnector } from '../../ZookeeperConsumerConnector';
 import { EXIT, type Command, type Invocation } from '../Command';
+import { consumeSettings } from '../consumeSettings';
 import { messageFormatter } from '../messageFormatter';
-import { required, usageError, type Values } from '../options';
+import { executeOf, required, usageError, type Values } from '../options';
 import { startPosition, topicNames, wholeNumber, type Start } from '../optionValues';
 import { fromStart, seekAtStart } from '../startPosition';
-
-/**
- * The settings to override when `consume` runs without `--group`. All settings that require a group are unset, so that
- * the properties file of a group consumer can be used unchanged.
- */
-const WITHOUT_GROUP = {
-  ...Object.fromEntries(
-    [...ONLY_FOR_MEMBERS, 'auto.commit.enable', 'enable.auto.commit'].map((name) => [name, undefined]),
-  ),
-  'group.membership': 'none',
-};
+import { UncommittedOutput } from '../UncommittedOutput';
 
 export const consume: Command = {
-  summary: 'print messages; with --group, join it and commit what was printed',
+  summary: 'print messages; with --group, those that the group has not read yet',
   options: [
     'group',
     'topic',
@@ -37,30 +27,37 @@ export const consume: Command = {
     'max-messages',
     'exit-at-end',
     'offsets-storage',
+    'execute',
+    'dry-run',
   ],
   examples: [
     '--bootstrap-server kafka1:9092 --topic orders -p 0 -o -10 -e',
-    '--zookeeper zk1:2181/kafka --group debug --topic orders',
-    "--bootstrap-server kafka1:9092 --group debug --topic orders -c 10 -f '%p:%o %k %s\\n'",
+    '--zookeeper zk1:2181/kafka --group billing --topic orders -e --dry-run',
+    "--bootstrap-server kafka1:9092 --group debug --topic orders --execute -c 10 -f '%p:%o %k %s\\n'",
   ],
   async run(invocation) {
     const { values, terminal, signal } = invocation;
     const topics = required('topic', values.topic).flatMap(topicNames);
     const { ids, start } = selectionOf(values);
-    const print = printer(invocation, start === undefined ? () => true : fromStart(start));
-    const settings = settingsOf(invocation);
-    const connector = new ZookeeperConsumerConnector(settings, {
-      logger: terminal.logger,
-      signal,
-    });
-    const isMember = values.group !== undefined;
+    const isMember = joinsGroup(values);
+    const uncommitted = new UncommittedOutput();
+    const print = printer(invocation, start === undefined ? () => true : fromStart(start), uncommitted);
+    const settings = consumeSettings(invocation, isMember);
+    const options = { logger: terminal.logger, signal };
+    const { group } = values;
+    const firstSeek =
+      group === undefined || isMember
+        ? start
+        : { ofGroup: await groupStart(invocation.settings, { group, topics }, options) };
+    const connector = new ZookeeperConsumerConnector(settings, options);
+    connector.on('offsets:committed', ({ offsets }) => uncommitted.committed(offsets));
     connector.on('rebalance:finished', ({ changed, owned }) => {
       if (isMember && changed && owned.length === 0)
         terminal.note('Warning: this member owns no partitions at the moment.');
     });
     const failed = new AbortController();
-    if (start !== undefined) {
-      seekAtStart(connector, start, (error) => {
+    if (firstSeek !== undefined) {
+      seekAtStart(connector, firstSeek, (error) => {
         failed.abort(error);
         void connector.shutdown();
       });
@@ -86,9 +83,23 @@ export const consume: Command = {
       await connector.shutdown();
     }
     failed.signal.throwIfAborted();
+    if (isMember) uncommitted.assertNone();
     return EXIT.ok;
   },
 };
+
+function joinsGroup(values: Values): boolean {
+  const execute = executeOf(values);
+  if (values.group === undefined && execute !== undefined)
+    throw usageError('--execute and --dry-run need --group');
+  if (values.group !== undefined && execute === undefined) {
+    throw usageError(
+      '--group needs --dry-run, which only prints what the group would read next, or --execute, which joins the ' +
+        'group and commits, so that its application will not get the printed messages',
+    );
+  }
+  return execute === true;
+}
 
 /** Parses the partitions given with `-p`, and the start position given with `-o`. */
 function selectionOf(values: Values): { readonly ids: number[]; readonly start: Start | undefined } {
@@ -105,17 +116,6 @@ function selectionOf(values: Values): { readonly ids: number[]; readonly start: 
   };
 }
 
-function settingsOf({ settings, values }: Invocation): ConnectorSettings {
-  // The cast is safe, because the connector validates the settings.
-  return {
-    'group.membership': settings['zookeeper.connect'] === undefined ? 'coordinator' : 'zookeeper',
-    ...settings,
-    'group.id': values.group,
-    ...(values.group === undefined && WITHOUT_GROUP),
-    ...(values['from-beginning'] && { 'auto.offset.reset': 'smallest' }),
-  } as ConnectorSettings;
-}
-
 /**
  * Returns a function that prints the messages of one stream. A message's offset can be committed only after the message
  * has been written to standard output.
@@ -123,6 +123,7 @@ function settingsOf({ settings, values }: Invocation): ConnectorSettings {
 function printer(
   { values, terminal }: Invocation,
   isWanted: (message: Message) => boolean,
+  uncommitted: UncommittedOutput,
 ): (stream: KafkaStream) => Promise<void> {
   const format = messageFormatter(values, terminal.isInteractive);
   const limit = values['max-messages'];
@@ -139,6 +140,8 @@ function printer(
       const messages = batch.messages.filter(isWanted);
       left -= messages.length;
       await terminal.write(Buffer.concat(messages.flatMap(format)));
+      const last = messages.at(-1);
+      if (last !== undefined) uncommitted.printed(last);
       if (left === 0) enough.abort();
     }
   };

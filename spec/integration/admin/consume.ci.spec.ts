@@ -3,17 +3,19 @@ import { Writable } from 'node:stream';
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
-import { containing, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
+import { containing, startZkconsumer, zkconsumer, zkconsumerWith } from '../../support/zkconsumer';
 
 describe.each(['zookeeper', 'coordinator'])('zkconsumer consume in a %s group', (kind) => {
   let cluster: EmbeddedCluster;
+  let ofGroup: string;
   let consume: string;
 
   beforeEach(async () => {
     cluster = await startCluster({ kafka: '3.9', topics: { orders: 1, payments: 2 } });
     const address =
       kind === 'zookeeper' ? `--zookeeper ${cluster.zookeeperConnect}` : `-b ${cluster.bootstrapServers}`;
-    consume = `consume ${address} --group debug --topic orders`;
+    ofGroup = `consume ${address} --group debug --topic orders`;
+    consume = `${ofGroup} --execute`;
     cluster.produce('orders', ['a', 'b', 'c']);
   });
 
@@ -22,9 +24,38 @@ describe.each(['zookeeper', 'coordinator'])('zkconsumer consume in a %s group', 
   it('commits exactly the messages that -c has printed, of several topics', async () => {
     cluster.produce('payments', ['d', 'e', 'f']);
     const first = await zkconsumer(`${consume} --topic payments -c 4`);
-    const rest = await zkconsumer(`${consume},payments -e`);
+    const rest = await zkconsumer(`${ofGroup},payments --execute -e`);
     expect([first.code, first.stdout.length, rest.code]).toEqual([0, 8, 0]);
     expect((first.stdout + rest.stdout).split('\n').sort().join('')).toBe('abcdef');
+  });
+
+  it('shows with --dry-run what the group would read next, and changes nothing', async () => {
+    cluster.produce('payments', [{ partition: 1, value: 'd' }]);
+    await zkconsumer(`${consume} -c 1`);
+    const state = (): unknown => [cluster.znodes(), cluster.committedOffsets('debug')];
+    const before = structuredClone(state());
+    const { code, stdout, stderr } = await zkconsumer(`${ofGroup},payments --dry-run -e`);
+    expect([code, stdout.split('\n').sort().join(''), stderr]).toEqual([0, 'bcd', '']);
+    expect(structuredClone(state())).toEqual(before);
+    expect(await zkconsumer(`${consume} -e`)).toMatchObject({ stdout: 'b\nc\n' });
+  });
+
+  it.each([
+    [{}, 'a\nb\nc\n'],
+    [{ 'auto.offset.reset': 'latest' }, ''],
+  ])('shows with --dry-run where a new group with %j would start', async (file, stdout) => {
+    expect(await zkconsumerWith(file, `${ofGroup} --dry-run -e`)).toEqual({
+      code: 0,
+      stdout,
+      stderr: containing('starts as a new group'),
+    });
+    expect(cluster.committedOffsets('debug').size).toBe(0);
+    expect([...cluster.znodes().keys()].filter((node) => node.includes('debug'))).toEqual([]);
+  });
+
+  it('commits even if the file turns automatic commits off', async () => {
+    await zkconsumerWith({ 'enable.auto.commit': false }, `${consume} -c 2`);
+    expect(await zkconsumer(`${consume} -e`)).toMatchObject({ stdout: 'c\n' });
   });
 
   it('prints offsets with -O, and takes delimiters literally', async () => {
@@ -59,5 +90,30 @@ describe.each(['zookeeper', 'coordinator'])('zkconsumer consume in a %s group', 
     expect(await zkconsumer(`${consume} -e`, { isTTY })).toMatchObject({
       stdout: containing(`c\n${text}\n`),
     });
+  });
+});
+
+it.each(['3.9', '4'] as const)(
+  '--dry-run ignores the offsets of a deleted topic of the same name (Kafka %s)',
+  async (kafka) => {
+    await using cluster = await startCluster({ kafka, topics: { orders: 1 } });
+    const consume = `consume --zookeeper ${cluster.zookeeperConnect} -b ${cluster.bootstrapServers} -G debug -t orders -e`;
+    cluster.produce('orders', ['a']);
+    await zkconsumer(`${consume} --execute`);
+    await cluster.deleteTopic('orders');
+    await cluster.createTopic('orders');
+    cluster.produce('orders', ['x', 'y']);
+    expect(await zkconsumer(`${consume} --dry-run`)).toMatchObject({ code: 0, stdout: 'x\ny\n' });
+  },
+);
+
+it('--execute fails if printed messages stay uncommitted', async () => {
+  await using cluster = await startCluster({ kafka: '3.9', topics: { orders: 1 } });
+  cluster.produce('orders', ['a', 'b']);
+  cluster.failNextRequest({ api: 'OffsetCommit', errorCode: 'GROUP_AUTHORIZATION_FAILED', times: 100 });
+  expect(await zkconsumer(`consume -b ${cluster.bootstrapServers} -G debug -t orders -e --execute`)).toEqual({
+    code: 1,
+    stdout: 'a\nb\n',
+    stderr: containing('printed messages of orders/0 were not committed'),
   });
 });

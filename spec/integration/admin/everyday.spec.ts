@@ -119,7 +119,7 @@ it('import-offsets reads standard input, and warns if the offsets belong to anot
 
 it('consume -e fails if a topic does not exist, and leaves no group behind', async () => {
   for (const address of [zookeeper, brokers]) {
-    expect(await zkconsumer(`consume ${address} -G debug -t orders,ordres --from-beginning -e`)).toEqual({
+    expect(await zkconsumer(`consume ${address} -G debug -t orders,ordres --execute -e`)).toEqual({
       code: 1,
       stdout: '',
       stderr: containing('topic "ordres" does not exist'),

@@ -33,7 +33,7 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
   afterEach(() => cluster.stop());
 
   it.each([
-    ['-e', ''],
+    ['-e', 'abcdxy'],
     ['-e --from-beginning', 'abcdxy'],
     ['-e -o beginning', 'abcdxy'],
     ['-e -o end', ''],
@@ -66,6 +66,14 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
     }
   });
 
+  it.each([
+    [' latest ', 'abcdxy'],
+    ['by_duration:PT2H30M', 'cdxy'],
+  ])('with -e and auto.offset.reset=%s in the file, prints "%s"', async (reset, text) => {
+    const { code, stdout } = await zkconsumerWith({ 'auto.offset.reset': reset }, `${consume} -e`);
+    expect([code, sorted(stdout)]).toEqual([0, text]);
+  });
+
   it('fails with -e for a partition that does not exist', async () => {
     expect(await zkconsumer(`${consume} -e -p 3`)).toMatchObject({
       code: 1,
@@ -75,6 +83,34 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
 });
 
 describe('zkconsumer consume without --group', () => {
+  it('adds base64 to the JSON only for bytes that are not UTF-8', async () => {
+    await using cluster = await startCluster({ kafka: '3.9', topics: { orders: 1 } });
+    const binary = Buffer.of(0, 0xff, 0xc3);
+    const text = { key: 'id', value: Buffer.from('é') };
+    cluster.produce('orders', [
+      { key: 'k', value: '5 €', headers: [text] },
+      {
+        key: binary,
+        value: '5 €',
+        headers: [text, { key: 'trace', value: binary }, { key: 'none', value: null }],
+      },
+      { value: binary },
+    ]);
+    const { stdout } = await zkconsumer(`consume -b ${cluster.bootstrapServers} -t orders -e -J`);
+    const [plain, mixed, avro] = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as object);
+    expect(Object.keys(plain ?? {}).join()).toBe('topic,partition,offset,tstype,ts,headers,key,payload');
+    expect(mixed).toMatchObject({
+      payload: '5 €',
+      key_base64: 'AP/D',
+      headers_base64: ['id', 'w6k=', 'trace', 'AP/D', 'none', null],
+    });
+    expect(mixed).not.toHaveProperty('payload_base64');
+    expect(avro).toMatchObject({ key: null, payload: binary.toString(), payload_base64: 'AP/D' });
+  });
+
   it('fails for a time if the brokers have no timestamps', async () => {
     await using cluster = await startCluster({ kafka: '0.8', topics: { orders: 1 } });
     cluster.produce('orders', ['a']);
@@ -97,6 +133,9 @@ describe('zkconsumer consume without --group', () => {
     ['-p first', '--partition: got "first"'],
     ['-p 0 -G g', '--partition does not work with --group'],
     ['-o 0 -G g', '--offset does not work with --group'],
+    ['-G g', '--group needs --dry-run'],
+    ['-G g --execute --dry-run', 'not both'],
+    ['--execute', 'need --group'],
     ['-o 0 --from-beginning', 'Give either --offset or --from-beginning'],
   ])('refuses %s', async (options, text) => {
     await using cluster = await startCluster({ kafka: '3.9' });

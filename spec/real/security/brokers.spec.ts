@@ -141,7 +141,7 @@ describe.each(isFull() ? ['0.10.2.2', '3.9.1'] : ['3.9.1'])('with brokers of Kaf
         expect(reset).toMatchObject({ code: 0 });
         const read = await zkconsumerWith(
           settings,
-          `consume ${where} --topic orders --exit-at-end`,
+          `consume ${where} --topic orders --exit-at-end --execute`,
         );
         const wanted = produced.filter(({ offset }) => offset >= 10).map(({ value }) => value);
         expect(read.stdout.trim().split('\n').sort()).toEqual(wanted.sort());

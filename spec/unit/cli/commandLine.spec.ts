@@ -77,7 +77,7 @@ it.each([
   [`migrate finish ${GROUP} --wait`, 'migrate finish has no option --wait'],
   [`migrate back ${GROUP} --max-wait 1m`, '--max-wait needs --wait'],
   [`migrate status ${GROUP} --wait --max-wait 30`, '--max-wait: got'],
-  [`consume ${GROUP} -t t -f %x`, '--format: got "%x"'],
+  [`consume ${GROUP} -t t --dry-run -f %x`, '--format: got "%x"'],
 ])('refuses %s', async (line, reason) => {
   expect(await zkconsumer(line)).toEqual({ code: 2, stdout: '', stderr: containing(reason) });
 });

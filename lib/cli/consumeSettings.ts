@@ -1,0 +1,45 @@
+import { ONLY_FOR_MEMBERS } from '../config/configTable';
+import type { ConnectorSettings } from '../config/ConnectorConfig';
+import { replacePlaceholders } from '../config/placeholders';
+import { OFFSET_SETTINGS } from '../config/settings/offsetSettings';
+import { readSettingValue } from '../config/settingValue';
+import type { Invocation } from './Command';
+
+/** Commits are automatic by default if there is a `group.id`, and otherwise off. */
+const DEFAULT_COMMITS = { 'auto.commit.enable': undefined, 'enable.auto.commit': undefined };
+
+/**
+ * The settings to override when `consume` does not join a group. All settings that require a group are unset, so that
+ * the properties file of a group consumer can be used unchanged.
+ */
+const WITHOUT_GROUP = {
+  ...Object.fromEntries([...ONLY_FOR_MEMBERS, 'group.id'].map((name) => [name, undefined])),
+  'group.membership': 'none',
+};
+
+const FROM_BEGINNING = { 'auto.offset.reset': 'smallest' };
+
+/** Returns the settings of the connector that `consume` reads with. */
+export function consumeSettings({ settings, values }: Invocation, isMember: boolean): ConnectorSettings {
+  // From the end to the end, the command would print nothing.
+  const wouldBeEmpty =
+    values['exit-at-end'] && (values.group ?? values.offset) === undefined && startsAtEnd(settings);
+  // The cast is safe, because the connector validates the settings.
+  return {
+    'group.membership': settings['zookeeper.connect'] === undefined ? 'coordinator' : 'zookeeper',
+    // A dry run has no `group.id`, but needs the default of a group.
+    ...(values.group !== undefined && FROM_BEGINNING),
+    ...settings,
+    ...DEFAULT_COMMITS,
+    ...(isMember ? { 'group.id': values.group } : WITHOUT_GROUP),
+    ...((values['from-beginning'] || wouldBeEmpty) && FROM_BEGINNING),
+  } as ConnectorSettings;
+}
+
+/** True if a connector with these settings and no `group.id` starts at the end of the log. */
+function startsAtEnd(settings: Invocation['settings']): boolean {
+  const { properties } = replacePlaceholders(new Map(Object.entries(settings)));
+  const given = properties.get('auto.offset.reset') ?? 'largest';
+  const read = readSettingValue(OFFSET_SETTINGS['auto.offset.reset'], given);
+  return 'value' in read && read.value === 'largest';
+}
