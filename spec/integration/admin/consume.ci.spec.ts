@@ -100,8 +100,8 @@ it.each(['3.9', '4'] as const)(
     const consume = `consume --zookeeper ${cluster.zookeeperConnect} -b ${cluster.bootstrapServers} -G debug -t orders -e`;
     cluster.produce('orders', ['a']);
     await zkconsumer(`${consume} --execute`);
-    await cluster.deleteTopic('orders');
-    await cluster.createTopic('orders');
+    cluster.deleteTopic('orders');
+    cluster.createTopic('orders');
     cluster.produce('orders', ['x', 'y']);
     expect(await zkconsumer(`${consume} --dry-run`)).toMatchObject({ code: 0, stdout: 'x\ny\n' });
   },

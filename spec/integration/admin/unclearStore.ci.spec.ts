@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 
 import { GroupAdmin } from '../../../lib/admin';
+import { errorCode } from '../../../lib/common/errorText';
 import { startCluster } from '../../support/cluster/startCluster';
 import { AdminGroup } from '../../support/group/AdminGroup';
 import { keywords } from '../../support/keywords';
@@ -49,11 +50,8 @@ it.each([
         ? { 'bootstrap.servers': cluster.bootstrapServers }
         : { 'zookeeper.connect': cluster.zookeeperConnect };
     const admin = new GroupAdmin({ ...where, ...settings }, LONG_TIMEOUT);
-    const reset = (): Promise<string> =>
-      admin.resetOffsets('g', REWIND).then(
-        ({ stores }) => stores.join(),
-        ({ code }: { code: string }) => code,
-      );
+    const reset = (): Promise<unknown> =>
+      admin.resetOffsets('g', REWIND).then(({ stores }) => stores.join(), errorCode);
     // The second reset finds the offsets of the first, but still no members.
     expect([await reset(), await reset()]).toEqual([outcome, outcome]);
   },

@@ -1,3 +1,5 @@
+import { Writable } from 'node:stream';
+
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
 import { waitFor } from '../../support/waitFor';
@@ -72,6 +74,17 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
   ])('with -e and auto.offset.reset=%s in the file, prints "%s"', async (reset, text) => {
     const { code, stdout } = await zkconsumerWith({ 'auto.offset.reset': reset }, `${consume} -e`);
     expect([code, sorted(stdout)]).toEqual([0, text]);
+  });
+
+  it('exits with 130 if Ctrl-C comes before the end', async () => {
+    const stdout = new Writable({
+      write(_data, _encoding, done) {
+        void running.stop();
+        done();
+      },
+    });
+    const running = startZkconsumer(`${consume} -e`, { stdout });
+    expect(await running.exited).toBe(130);
   });
 
   it('fails with -e for a partition that does not exist', async () => {
