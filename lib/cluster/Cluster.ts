@@ -11,11 +11,11 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 import { METADATA, metadataRequest } from '../kafka/protocol/metadata';
 import type { LostSession } from '../zookeeper/SessionCloser';
 import type { ZookeeperSession } from '../zookeeper/ZookeeperSession';
-import { assertBootstrap, isMismatch } from './assertBootstrap';
 import { bootstrapBrokers } from './bootstrapBrokers';
 import { BrokerHints } from './BrokerHints';
 import { BrokerPool } from './BrokerPool';
-import { ClusterIdentity, ForeignBroker, type NamedCluster } from './ClusterIdentity';
+import { ClusterChoice } from './ClusterChoice';
+import { ClusterIdentity, ForeignBroker } from './ClusterIdentity';
 import type { Connect } from './connectWith';
 import { CoordinatorWatch } from './CoordinatorWatch';
 import { HEAD_START_MS, KnownBrokers } from './KnownBrokers';
@@ -37,10 +37,6 @@ export type { Leader } from './MetadataCache';
  * caller reports the error and retries by itself.
  */
 const STARTING_MS = 2_000;
-/**
- * The timeout for checking that the brokers registered in ZooKeeper belong to our cluster. It includes the DNS look-up.
- */
-const PROOF_LIMIT_MS = 10_000;
 /**
  * How long an unused fetcher or coordinator connection stays open. This is long enough to outlast a leader election.
  */
@@ -87,6 +83,7 @@ export interface ClusterOptions {
 export class Cluster {
   readonly pool: BrokerPool;
   readonly brokers: KnownBrokers;
+  readonly choice: ClusterChoice;
   readonly coordinatorWatch: CoordinatorWatch;
   readonly metadata: MetadataCache;
   readonly setUpWarnings: SetUpWarnings;
@@ -102,14 +99,12 @@ export class Cluster {
   readonly #identity = new ClusterIdentity();
   readonly #recreations: TopicRecreations;
   readonly #warnings = new Set<string>();
-  #tiedTo: NamedCluster | null = null;
   #current: { readonly session: ZookeeperSession; readonly registry: ZookeeperRegistry } | null = null;
   /**
-   * The Kafka cluster id and the creation zxid of `/brokers/topics`, as read at the start of the latest ZooKeeper
-   * session. The next session compares them with its own values, to notice if the cluster or ZooKeeper's data has been
-   * replaced.
+   * The creation zxid of `/brokers/topics`, as read at the start of the latest ZooKeeper session. The next session
+   * compares it with its own value, to notice if ZooKeeper's data has been replaced. Undefined before the first session.
    */
-  #zookeeper: { readonly clusterId: string | null; readonly topicsCreatedBy: bigint | null } | null = null;
+  #topicsCreatedBy: bigint | null | undefined;
 
   constructor(context: Omit<Context, 'signal'>, options: ClusterOptions) {
     const { config } = context;
@@ -129,6 +124,12 @@ export class Cluster {
     const spareMs = Math.min(SPARE_MS + periodMs, MAX_INT);
     this.pool = new BrokerPool({ connect, timeoutMs, spareMs, serverTimeoutMs });
     this.brokers = new KnownBrokers(this.pool, bootstrap, () => this.#registry);
+    this.choice = new ClusterChoice({
+      pool: this.pool,
+      brokers: this.brokers,
+      identity: this.#identity,
+      onReplaced: (ids) => this.#forgetCluster(ids),
+    });
     this.coordinatorWatch = new CoordinatorWatch(this, context.logger);
     this.metadata = new MetadataCache(context, {
       pool: this.pool,
@@ -167,43 +168,9 @@ export class Cluster {
       registry.topicsCreatedBy(),
       this.#currentRegistry(registry),
     ]);
-    const last = this.#zookeeper;
-    if (topicsCreatedBy !== last?.topicsCreatedBy) this.metadata.forgetNodes();
-    const isNew = clusterId !== null && clusterId !== last?.clusterId && clusterId !== this.#identity.id;
-    if (isNew) {
-      if (this.#identity.id === null) this.#identity.adopt(clusterId);
-      // A new cluster id in ZooKeeper does not prove that the cluster was replaced: if ZooKeeper loses its data, the
-      // same brokers get a new id. So check whether the registered brokers are still ours.
-      else if (current !== null && !(await this.#hasOurBrokers(registry, signal))) this.#replaceBy(clusterId);
-    }
-    this.#zookeeper = { clusterId, topicsCreatedBy };
-  }
-
-  /**
-   * Pins the client to one cluster, so that it rejects brokers of other clusters even while ZooKeeper is unavailable.
-   *
-   * @param named - the cluster id that was read from ZooKeeper. With null, nothing is pinned, and the method only
-   *   learns the cluster id from the brokers.
-   * @throws ConnectorError CONFIG_INVALID if `bootstrap.servers` belong to a different cluster. Bootstrap servers that
-   *   do not respond cause no error.
-   */
-  async tieTo(named: NamedCluster | null, signal: AbortSignal): Promise<void> {
-    if (named === null ? this.id !== null : named.id === this.#tiedTo?.id) return;
-    if (named !== null && this.id === null) this.#identity.adopt(named.id);
-    await this.assertBootstrap(signal, named).catch((error: unknown) => {
-      if (signal.aborted || isMismatch(error)) throw error;
-    });
-    if (named !== null) this.#replaceBy(named.id);
-    this.#tiedTo = named;
-  }
-
-  /** Rejects unless one of `bootstrap.servers` responds and belongs to the cluster that `tieTo` has pinned. */
-  assertBootstrap(signal: AbortSignal, named = this.#tiedTo): Promise<void> {
-    return assertBootstrap(
-      { pool: this.pool, brokers: this.brokers, identity: this.#identity },
-      named,
-      signal,
-    );
+    if (topicsCreatedBy !== this.#topicsCreatedBy) this.metadata.forgetNodes();
+    await this.choice.followSession(clusterId, current, signal);
+    this.#topicsCreatedBy = topicsCreatedBy;
   }
 
   /**
@@ -232,7 +199,7 @@ export class Cluster {
    */
   async hasUnusedZookeeper(): Promise<boolean> {
     const hasBootstrap = this.#context.config['bootstrap.servers'] !== undefined;
-    if (hasBootstrap || this.#zookeeper?.topicsCreatedBy !== null) return false;
+    if (hasBootstrap || this.#topicsCreatedBy !== null) return false;
     return (await this.#registry?.topicsCreatedBy().catch(() => undefined)) === null;
   }
 
@@ -314,13 +281,7 @@ export class Cluster {
     try {
       await this.metadata.refresh(topics, options);
     } catch (error) {
-      if (!options.signal.aborted && this.#identity.hasOnlyForeign(askedMs)) {
-        // The brokers that answered belong to another cluster, so decide which cluster to use from now on. If ZooKeeper
-        // names a cluster, choose that one, because the offsets in ZooKeeper are valid only for it.
-        const named = (await this.#registry?.clusterId()) ?? this.#tiedTo?.id;
-        const successor = named ?? this.#identity.successorAt(this.brokers.advertised, askedMs);
-        if (successor !== null) this.#replaceBy(successor);
-      }
+      if (!options.signal.aborted) await this.choice.followFailure(askedMs, this.#registry);
       throw error;
     }
   }
@@ -458,34 +419,16 @@ export class Cluster {
     return (await registry.hasBrokers()) ? registry : null;
   }
 
-  /** Returns true if at least one broker in this registry belongs to our cluster. */
-  async #hasOurBrokers(registry: ZookeeperRegistry, signal: AbortSignal): Promise<boolean> {
-    const registered = await registry.brokers({ mayBeNone: true });
-    return new Deadline(PROOF_LIMIT_MS, signal)
-      .run((ending) =>
-        Promise.any(registered.map(async (broker) => (await this.pool.take(broker, ending)).close())),
-      )
-      .then(
-        () => true,
-        () => false,
-      )
-      .finally(() => signal.throwIfAborted());
-  }
-
   #warnOnce(text: string): void {
     if (!this.#warnings.has(text)) this.#context.logger.warn(text);
     this.#warnings.add(text);
   }
 
-  #replaceBy(to: string): void {
-    const from = this.#identity.id;
-    if (from === null || from === to) return;
-    this.#identity.adopt(to);
-    this.#tiedTo = null;
+  #forgetCluster(ids: { readonly from: string; readonly to: string }): void {
     this.pool.closeAll();
     this.brokers.advertise([]);
     this.metadata.clear();
-    this.#context.events.emit('cluster:replaced', { from, to });
+    this.#context.events.emit('cluster:replaced', ids);
     for (const listener of this.listeners) listener.replaced();
   }
 }

@@ -129,7 +129,7 @@ export async function assertOneCluster(
   const session = orNull(zookeeper)?.session;
   if (session === undefined) return;
   const named = await clusterOf(session, isNodeName(group) ? new GroupPaths(group) : null);
-  if (named !== null) await cluster.tieTo(named, signal);
+  if (named !== null) await cluster.choice.tieTo(named, signal);
 }
 
 /** Reads a group that is about to be modified. Throws if the group has members, or could not be read completely. */

@@ -88,7 +88,7 @@ export class OwnReadiness {
    * then the member finds the brokers through ZooKeeper.
    */
   async #assertServed(): Promise<void> {
-    if (!this.#hasBootstrapped) await this.#cluster.assertBootstrap(this.#context.signal);
+    if (!this.#hasBootstrapped) await this.#cluster.choice.assertBootstrap(this.#context.signal);
     this.#hasBootstrapped = true;
     await this.#kafka.assertServed();
   }

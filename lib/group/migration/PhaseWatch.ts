@@ -199,7 +199,7 @@ export class PhaseWatch {
     // ZooKeeper, from which the client can tell whether they are that old.
     if (named === null)
       await cluster.brokers.all(new ZookeeperRegistry(nodes.session, config['security.protocol'], logger));
-    await cluster.tieTo(named, signal);
+    await cluster.choice.tieTo(named, signal);
     this.#isTied = named !== null;
   }
 

@@ -21,7 +21,7 @@ export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
       // ZooKeeper.
       const path = new GroupPaths(config['group.id']).migrationCluster;
       const id = await clusterIdAt(session, path);
-      if (id !== null) await cluster.tieTo({ id, path }, signal);
+      if (id !== null) await cluster.choice.tieTo({ id, path }, signal);
     },
     storeAfterClaim: (session, { store }) => {
       const guard =
