@@ -4,7 +4,7 @@ import type { ResolvedConfig } from '../config/configTable';
 import type { Context } from '../config/Context';
 
 /** A drain timeout, and how a warning refers to it. */
-export interface DrainLimit {
+export interface NamedTimeout {
   readonly ms: number;
   readonly name: string;
 }
@@ -13,7 +13,7 @@ export interface DrainLimit {
  * A Scala connector makes its last claim 6 s after its first, and then gives up. In a group that may have one, the
  * messages and the rebalance listener each get only this long.
  */
-const BESIDE_FOREIGN_MEMBERS: DrainLimit = {
+const BESIDE_FOREIGN_MEMBERS: NamedTimeout = {
   ms: 2_000,
   name: '2000 ms, the default of rebalance.drain.timeout.ms beside Scala or 1.x members',
 };
@@ -23,11 +23,11 @@ const CHECK_MS = 500;
 const WARN_AFTER_MS = 2_000;
 
 /** Returns the shortest drain timeout that can apply with these settings, whoever joins the group. */
-export function shortestDrain(config: ResolvedConfig): DrainLimit {
+export function shortestDrain(config: ResolvedConfig): NamedTimeout {
   return givesWay(config) ? BESIDE_FOREIGN_MEMBERS : configuredDrain(config);
 }
 
-function configuredDrain(config: ResolvedConfig): DrainLimit {
+function configuredDrain(config: ResolvedConfig): NamedTimeout {
   const ms = config['rebalance.drain.timeout.ms'];
   return { ms, name: `rebalance.drain.timeout.ms (${ms})` };
 }
@@ -44,7 +44,7 @@ function givesWay(config: ResolvedConfig): boolean {
 /** Decides how long a rebalance or shutdown waits for the application's messages, or for its rebalance listener. */
 export class DrainTimeout {
   /** The limit that applies unless the group has a foreign member. */
-  readonly longest: DrainLimit;
+  readonly longest: NamedTimeout;
   readonly #context: Context;
   readonly #hasForeignMembers: () => Promise<boolean>;
   #runningWaits = 0;
@@ -68,7 +68,7 @@ export class DrainTimeout {
    * @param what - the application's code that the caller waits for, as a warning names it
    * @param spentMs - the part of the timeout that has already passed
    */
-  async elapse(what: string, spentMs: number, signal: AbortSignal): Promise<DrainLimit> {
+  async elapse(what: string, spentMs: number, signal: AbortSignal): Promise<NamedTimeout> {
     const { config, logger, signal: closing } = this.#context;
     const { ms, name } = this.longest;
     const deadline = new Deadline(ms - spentMs, signal);

@@ -7,7 +7,7 @@ import { errorText, shortened } from '../common/errorText';
 import type { Logger } from '../common/logger';
 import type { TopicPartition } from '../common/types';
 import { untilAnyAborted } from '../common/signals';
-import type { DrainLimit, DrainTimeout } from '../consumption/DrainTimeout';
+import type { DrainTimeout, NamedTimeout } from '../consumption/DrainTimeout';
 import type { Assignment } from './Assignor';
 import { consumerOfThread } from './consumerId';
 
@@ -21,7 +21,7 @@ export interface UnfinishedCall {
 }
 
 interface TimedOutCall extends UnfinishedCall {
-  readonly limit: DrainLimit;
+  readonly limit: NamedTimeout;
 }
 
 /**
@@ -162,7 +162,7 @@ export class RebalanceCallbacks {
     signals: readonly AbortSignal[],
   ): Promise<TimedOutCall | null> {
     const finished = new AbortController();
-    let limit: DrainLimit | null;
+    let limit: NamedTimeout | null;
     try {
       const over = untilAnyAborted([finished.signal, ...signals], (signal) =>
         this.#timeout.elapse(`${name} of the rebalance listener`, 0, signal),

@@ -3,7 +3,7 @@ import type { OffsetStore } from '../../offsets/OffsetStore';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { DriverParts } from '../Driver';
 import type { ZookeeperHooks } from '../zookeeper/ZKRebalanceListener';
-import { RolledBackOffsets } from './RolledBackOffsets';
+import { OtherStoreCheck } from './OtherStoreCheck';
 
 /**
  * Returns the hooks for a member with `group.membership=zookeeper`, whose group may be migrating or may have migrated
@@ -25,7 +25,7 @@ export function ordinaryHooks(parts: DriverParts): ZookeeperHooks {
     },
     storeAfterClaim: (session, { store }) => {
       const guard =
-        guards.get(store) ?? new RolledBackOffsets(parts.runs.context, { ...parts, session }, store);
+        guards.get(store) ?? new OtherStoreCheck(parts.runs.context, { ...parts, session }, store);
       guards.set(store, guard);
       return Promise.resolve(guard);
     },

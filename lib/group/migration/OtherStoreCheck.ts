@@ -47,13 +47,14 @@ type Parts = Pick<DriverParts, 'cluster' | 'oldPartitions'> & { readonly session
 type Look = StoredPositions | null | ConnectorError;
 
 /**
- * Wraps the offset store of a member with `group.membership=zookeeper`, for the length of one ZooKeeper session.
+ * Wraps the offset store of a member with `group.membership=zookeeper`, for the length of one ZooKeeper session. It
+ * warns if the group's offsets seem to be in the other store.
  *
- * It protects against this sequence: the group migrates to the coordinator, `migrate finish` deletes its offsets in
- * ZooKeeper, and the application is then rolled back to its old settings. If the offset metadata in Kafka shows that
+ * It also protects against this sequence: the group migrates to the coordinator, `migrate finish` deletes its offsets
+ * in ZooKeeper, and the application is then rolled back to its old settings. If the offset metadata in Kafka shows that
  * the group has migrated, this store logs a warning, and copies the missing offsets from Kafka.
  */
-export class RolledBackOffsets implements OffsetStore {
+export class OtherStoreCheck implements OffsetStore {
   readonly forgets: boolean;
   readonly #context: Context;
   readonly #parts: Parts;
