@@ -13,6 +13,9 @@ export const WAIT_LIMIT_MS = 30_000;
  */
 export const BUSY_MS = 10_000;
 
+/** How long a member may take to join. It may have to outwait two sessions of a crashed member, of 45 s each. */
+export const JOIN_LIMIT_MS = 150_000;
+
 export interface WaitOptions {
   /** The wait fails after this time without a truthy value. Default: WAIT_LIMIT_MS. */
   readonly timeoutMs?: number;
@@ -59,16 +62,20 @@ export async function waitFor<T>(
   }
 }
 
-/** Rejects if the promise does not settle in time. This does not stop the work. */
+/** Rejects if the promise does not settle in time, with the `details` of that moment. This does not stop the work. */
 export async function withDeadline<T>(
   promise: Promise<T>,
   timeoutMs: number,
   description: string,
+  details?: () => string,
 ): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(
-      () => reject(new Error(`Not settled within ${timeoutMs} ms: ${description}`)),
+      () =>
+        reject(
+          new Error(`Not settled within ${timeoutMs} ms: ${description}${details ? `\n${details()}` : ''}`),
+        ),
       timeoutMs,
     );
   });

@@ -13,9 +13,9 @@ import {
   type TopicPartition,
 } from '../../../lib';
 import { EVENT_NAMES } from '../../../lib/common/events';
-import { silentLogger } from '../../../lib/common/logger';
 import { nextInOrder } from '../order';
-import { waitFor } from '../waitFor';
+import { JOIN_LIMIT_MS, waitFor, withDeadline } from '../waitFor';
+import { LogTail } from './LogTail';
 import { shortSession } from './shortSession';
 import { subscribe, type MemberSubscription } from './subscription';
 
@@ -88,6 +88,9 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
   streams: ReadonlyMap<string, readonly KafkaStream<K, V>[]> = new Map();
   readonly #options: LocalMemberOptions<K, V>;
   readonly #loops: Promise<void>[] = [];
+  readonly #logTail = new LogTail((level, text) =>
+    this.logged[level === 'warn' ? 'warnings' : 'errors'].push(text),
+  );
 
   constructor(options: LocalMemberOptions<K, V>) {
     this.#options = options;
@@ -110,11 +113,7 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
         ...options.properties,
       } as ConnectorSettings,
       {
-        logger: options.logger ?? {
-          ...silentLogger,
-          warn: (message) => void this.logged.warnings.push(message),
-          error: (message) => void this.logged.errors.push(message),
-        },
+        logger: options.logger ?? this.#logTail,
         ...(options.codecs === undefined ? {} : { codecs: options.codecs }),
         ...(options.sasl && { sasl: options.sasl }),
       },
@@ -137,9 +136,11 @@ export class LocalMember<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  /** Resolves when the member has its streams. */
-  async start(): Promise<this> {
-    this.streams = await subscribe(this.connector, this.#options, this.#options.streams);
+  /** Resolves when the member has its streams. Rejects after the time limit, with the member's events and log. */
+  async start(limitMs = JOIN_LIMIT_MS): Promise<this> {
+    const subscribed = subscribe(this.connector, this.#options, this.#options.streams);
+    const details = (): string => `${this.log}\n${this.#logTail.text}`;
+    this.streams = await withDeadline(subscribed, limitMs, 'the join of a member', details);
     if (this.#options.consume !== false) this.consume();
     return this;
   }

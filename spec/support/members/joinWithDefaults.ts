@@ -5,8 +5,9 @@ import {
   type ConsumerRebalanceListener,
   type KafkaStream,
 } from '../../../lib';
-import { silentLogger } from '../../../lib/common/logger';
 import type { TestGroup } from '../group/TestGroup';
+import { JOIN_LIMIT_MS, withDeadline } from '../waitFor';
+import { LogTail } from './LogTail';
 
 export interface DefaultMember {
   readonly connector: ZookeeperConsumerConnector;
@@ -30,7 +31,7 @@ export async function joinWithDefaults(
   { properties, listener }: Options = {},
 ): Promise<DefaultMember> {
   const logged: string[] = [];
-  const log = (message: string): void => void logged.push(message);
+  const logger = new LogTail((_, text) => logged.push(text));
   const connector = new ZookeeperConsumerConnector(
     {
       'zookeeper.connect': group.zookeeperConnect,
@@ -38,14 +39,15 @@ export async function joinWithDefaults(
       'consumer.id': name,
       ...properties,
     },
-    { logger: { ...silentLogger, warn: log, error: log } },
+    { logger },
   );
   group.defer(() => connector.shutdown());
   if (listener !== undefined) connector.setConsumerRebalanceListener(listener);
-  const streams = await connector.createMessageStreams(
+  const created = connector.createMessageStreams(
     { [group.topic]: 1 },
     { keyDecoder: decoders.utf8, valueDecoder: decoders.utf8 },
   );
+  const streams = await withDeadline(created, JOIN_LIMIT_MS, `the join of ${name}`, () => logger.text);
   const stream = streams.get(group.topic)?.[0];
   if (stream === undefined) throw new Error(`There is no stream of ${group.topic}`);
   return { connector, stream, logged };
