@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 
 import { bufferOver } from './bufferOver';
+import { copyInto } from './copies';
 import { Library } from './Library';
+import { MAX_LENT_BYTES } from './outputBuffer';
 
 /** The global `WebAssembly` is declared here because the type definitions of Node 20 lack it. */
 declare const WebAssembly: {
@@ -56,14 +58,25 @@ const MAX_SET_BYTES = 16 * 1024 * 1024;
  */
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 
+/** The least room for the input. Small outputs thus start at the same address, so that their views can be reused. */
+const MIN_INPUT_BYTES = 2 * MAX_LENT_BYTES;
+
+/** What is cached about an instance's memory, until the memory grows or the block of input and output moves. */
+interface Memory {
+  readonly bytes: Uint8Array;
+  /** `bytes.buffer`, whose getter is slow. */
+  readonly buffer: ArrayBufferLike;
+  /** The views of small outputs, by size. */
+  readonly views: Map<number, Buffer>;
+}
+
 /** Decompresses data with a WebAssembly library, and replaces the instance when its memory has grown too large. */
 export class WasmDecoder {
   readonly #library: Library<WasmInstance>;
   /** The address of the memory block that holds the input and the output, or 0 if no block is allocated. */
   #blockAt = 0;
   #blockBytes = 0;
-  /** Caches the instance's memory array and its ArrayBuffer, because the `buffer` getter is slow. */
-  #memory: { readonly bytes: Uint8Array; readonly buffer: ArrayBufferLike } | null = null;
+  #memory: Memory | null = null;
 
   constructor(name: string, codec: string, start: () => WasmInstance) {
     this.#library = new Library(name, codec, start);
@@ -107,15 +120,21 @@ export class WasmDecoder {
     // Make the output buffer one byte larger than the limit, so that output above the limit can be detected. The lz4
     // decoder stops without an error when its buffer is full.
     const roomBytes = maxBytes + 1;
-    const inputAt = this.#reserve(instance, compressed.length + roomBytes);
+    const inputBytes = Math.max(compressed.length, MIN_INPUT_BYTES);
+    const inputAt = this.#reserve(instance, inputBytes + roomBytes);
     if (inputAt === 0) return null;
-    const outputAt = inputAt + compressed.length;
-    instance.memory().set(compressed, inputAt);
+    const outputAt = inputAt + inputBytes;
+    copyInto(instance.memory(), compressed, inputAt);
     const sizeBytes = instance.decode(outputAt, roomBytes, inputAt + from, compressed.length - from);
     if (sizeBytes < 0 || sizeBytes > maxBytes) return sizeBytes;
     const bytes = instance.memory();
-    if (this.#memory?.bytes !== bytes) this.#memory = { bytes, buffer: bytes.buffer };
-    return bufferOver(this.#memory.buffer, outputAt, sizeBytes);
+    if (this.#memory?.bytes !== bytes) this.#memory = { bytes, buffer: bytes.buffer, views: new Map() };
+    const { buffer, views } = this.#memory;
+    if (inputBytes > MIN_INPUT_BYTES || sizeBytes > MAX_LENT_BYTES)
+      return bufferOver(buffer, outputAt, sizeBytes);
+    let view = views.get(sizeBytes);
+    if (view === undefined) views.set(sizeBytes, (view = bufferOver(buffer, outputAt, sizeBytes)));
+    return view;
   }
 
   /** Returns the address of a memory block of at least `sizeBytes` in the instance, or 0 if the allocation fails. */
@@ -124,6 +143,7 @@ export class WasmDecoder {
       instance.free(this.#blockAt);
       this.#blockAt = instance.malloc(sizeBytes);
       this.#blockBytes = this.#blockAt === 0 ? 0 : sizeBytes;
+      this.#memory = null;
     }
     return this.#blockAt;
   }

@@ -33,6 +33,9 @@ export type Codecs = Readonly<Record<CodecName, Decompressor>>;
  *
  * The result is never a view of `compressed`. A codec that can write into a given buffer calls `allocate` once with the
  * exact output size, and returns that buffer or its beginning. Other codecs ignore `allocate`.
+ *
+ * A caller that passes `allocate` manages the memory itself. So a small result (see `isLent`) may then be a view of the
+ * decoder's own memory, which the caller must copy before the next call.
  */
 export type Inflate = (compressed: Buffer, maxBytes: number, allocate?: Allocate) => Buffer;
 

@@ -10,6 +10,14 @@ const WORDS_BYTES = 16;
 const LONG_BYTES = 64;
 const ROOM_FOR_WORDS = LONG_BYTES + WORDS_BYTES;
 
+// eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with a receiver
+const { set } = Uint8Array.prototype;
+
+/** Does `target.set(source, at)`. On a Buffer, V8 would look that method up at each call. */
+export function copyInto(target: Uint8Array, source: Uint8Array, at: number): void {
+  set.call(target, source, at);
+}
+
 /**
  * Copies `length` bytes from `source[at..)` to `target[out..)`. Each DataView must cover the same memory as its Buffer.
  */

@@ -1,7 +1,7 @@
 import type { Inflate } from './codecs';
 import { DamagedError, TooLargeError } from './damage';
 import { int32BE } from './integers';
-import { type Allocate, resultBuffer } from './outputBuffer';
+import { type Allocate, resultBuffer, resultOf } from './outputBuffer';
 import { decodeSnappyBlock, snappyBlockSize } from './snappyBlock';
 import { snappyLibrary } from './snappyLibrary';
 
@@ -14,7 +14,9 @@ interface Block {
  * The magic bytes at the start of a snappy-java stream. They are followed by two version numbers: the stream's format
  * version, and the oldest version that is compatible with it.
  */
-const MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
+const MAGIC = Buffer.from('\x82SNAPPY\0', 'latin1');
+const MAGIC_HIGH = int32BE(MAGIC, 0);
+const MAGIC_LOW = int32BE(MAGIC, 4);
 const VERSION_AT = 8;
 const HEADER_BYTES = 16;
 const SIZE_BYTES = 4;
@@ -36,15 +38,21 @@ export function snappyBlock(compressed: Buffer, maxBytes: number, allocate?: All
   return inflateFrom(0, compressed, maxBytes, allocate);
 }
 
-/** Decompresses the raw block `compressed[start..)`. */
+/**
+ * Decompresses the raw block `compressed[start..)`. The WebAssembly decoder is tried first. If it is unavailable or
+ * rejects the block, the JavaScript decoder is used, which can report exactly what is wrong.
+ */
 function inflateFrom(start: number, compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const sizeBytes = snappyBlockSize(compressed, start, compressed.length);
-  const output = outputWithin(maxBytes, sizeBytes, allocate);
-  decodeBlock(compressed, start, compressed.length, output, 0, sizeBytes);
+  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
+  const decoded = snappyLibrary.decode(compressed, sizeBytes, start);
+  if (decoded !== null) return resultOf(decoded, allocate);
+  const output = resultBuffer(sizeBytes, allocate);
+  decodeSnappyBlock(compressed, start, compressed.length, output, 0, sizeBytes);
   return output;
 }
 
-/** Decompresses raw blocks into one buffer. */
+/** Decompresses raw blocks into one buffer, with the same two decoders. */
 function inflateBlocks(
   compressed: Buffer,
   blocks: readonly Block[],
@@ -53,40 +61,17 @@ function inflateBlocks(
 ): Buffer {
   let sizeBytes = 0;
   for (const { start, end } of blocks) sizeBytes += snappyBlockSize(compressed, start, end);
-  const output = outputWithin(maxBytes, sizeBytes, allocate);
+  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
+  const output = resultBuffer(sizeBytes, allocate);
   let out = 0;
   for (const { start, end } of blocks) {
     const outEnd = out + snappyBlockSize(compressed, start, end);
-    decodeBlock(compressed, start, end, output, out, outEnd);
+    const decoded = snappyLibrary.decode(compressed.subarray(start, end), outEnd - out);
+    if (decoded === null) decodeSnappyBlock(compressed, start, end, output, out, outEnd);
+    else output.set(decoded, out);
     out = outEnd;
   }
   return output;
-}
-
-function outputWithin(maxBytes: number, sizeBytes: number, allocate?: Allocate): Buffer {
-  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
-  return resultBuffer(sizeBytes, allocate);
-}
-
-/**
- * Decompresses `input[start..end)` into `output[from..to)`. The WebAssembly decoder is tried first. If it is unavailable
- * or rejects the block, the JavaScript decoder is used, which can report exactly what is wrong.
- */
-function decodeBlock(
-  input: Buffer,
-  start: number,
-  end: number,
-  output: Buffer,
-  from: number,
-  to: number,
-): void {
-  // For the only block, pass the whole input with a start position. That is faster than creating a subarray.
-  const decoded =
-    start <= FIRST_BLOCK_AT && end === input.length
-      ? snappyLibrary.decode(input, to - from, start)
-      : snappyLibrary.decode(input.subarray(start, end), to - from);
-  if (decoded === null) decodeSnappyBlock(input, start, end, output, from, to);
-  else output.set(decoded, from);
 }
 
 /** Decompresses snappy data like `inflateSnappy`, but calls the application's `inflateBlock` for each raw block. */
@@ -104,8 +89,11 @@ export function inflateSnappyWith(inflateBlock: Inflate, compressed: Buffer, max
 }
 
 function hasHeader(bytes: Buffer, at: number): boolean {
-  for (let index = 0; index < MAGIC.length; index++) if (bytes[at + index] !== MAGIC[index]) return false;
-  return true;
+  return (
+    at + VERSION_AT <= bytes.length &&
+    int32BE(bytes, at) === MAGIC_HIGH &&
+    int32BE(bytes, at + 4) === MAGIC_LOW
+  );
 }
 
 /** Returns true if a snappy-java stream consists of a valid header and exactly one block. */

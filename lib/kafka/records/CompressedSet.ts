@@ -1,5 +1,5 @@
 import { errorText } from '../../common/errorText';
-import { InflatedSet } from './InflatedSet';
+import { inflate, InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
 import type { CurrentMessage, MessageRun, TimestampType } from './MessageFields';
 import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, MIN_MESSAGE_BYTES, MAX_OFFSET } from './messageFormat';
@@ -41,12 +41,17 @@ export class CompressedSet implements MessageRun {
     this.#timestampType = timestampType;
     this.#inflating = inflating;
     this.#depth = depth;
-    this.set = new InflatedSet(inflating, { codec, magic, firstOffset: null, lastOffset: offset }, value);
+    const header = { codec, magic, firstOffset: null, lastOffset: offset } as const;
+    this.set = new InflatedSet(inflating, header, value, inflate(inflating, header, value));
     try {
       this.#base = innerOffsetBase(this.set.source.view, magic, offset);
     } catch (error) {
       throw damaged(errorText(error), error);
     }
+  }
+
+  get isDetached(): boolean {
+    return this.set.source.isDetached;
   }
 
   next(into: CurrentMessage, from: number): boolean {

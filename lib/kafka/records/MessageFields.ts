@@ -93,8 +93,10 @@ export class CurrentMessage implements MessageFields {
 
 /** A reader for the messages inside one compressed message set or record batch. */
 export interface MessageRun {
-  /** The decompressed bytes that are being read. Null for an uncompressed record batch. */
+  /** The decompressed bytes that are being read. Null for a record batch that is uncompressed or small. */
   readonly set: InflatedSet | null;
+  /** True if the application has detached the bytes that are being read. */
+  readonly isDetached: boolean;
   /**
    * Stores the next message whose offset is at least `from` in `into`. Returns false if no message is left. Messages
    * below `from` are skipped without validation. Throws {@link MessageReadError} for a message that cannot be read.

@@ -1,5 +1,6 @@
+import { isLent } from '../compression/outputBuffer';
 import type { AbortedTransactions } from './AbortedTransactions';
-import { InflatedSet } from './InflatedSet';
+import { inflate, InflatedSet } from './InflatedSet';
 import type { Inflating } from './inflateSet';
 import { hasValidBatchCrc } from './messageChecksums';
 import { CurrentMessage } from './MessageFields';
@@ -14,6 +15,7 @@ import {
 import { MessageReadError } from './MessageReadError';
 import { RecordReader } from './RecordReader';
 import type { SetBytes } from './SetBytes';
+import { SmallBatches } from './SmallBatches';
 
 /*
  * The byte positions of the fields of a record batch (format 2, KIP-98). The layout is: first offset (int64), size
@@ -149,7 +151,14 @@ function readerOf(
     appendTimestamp: (attributes & APPEND_TIME_BIT) === 0 ? null : readInt64(view, at + MAX_TIMESTAMP_AT),
   } as const;
   if (header.codec === 0) return new RecordReader(source, recordsAt, end, count, header);
-  const set = new InflatedSet(inflating, header, source.lend(recordsAt, end - recordsAt));
+  const compressed = source.lend(recordsAt, end - recordsAt);
+  const inflated = inflate(inflating, header, compressed);
+  const { bytes } = inflated;
+  if (isLent(bytes)) {
+    const start = SmallBatches.shared.add(bytes);
+    return new RecordReader(SmallBatches.shared.block, start, start + bytes.length, count, header);
+  }
+  const set = new InflatedSet(inflating, header, compressed, inflated);
   return new RecordReader(set.source, 0, set.source.bytes.length, count, header, set);
 }
 
