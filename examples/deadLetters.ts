@@ -32,6 +32,7 @@ export async function openDeadLetters(deadTopic: string, config: KafkaConfig): P
   const producer = kafka.producer({
     allowAutoTopicCreation: false,
     createPartitioner: Partitioners.DefaultPartitioner,
+    metadataMaxAge: 5_000, // by default, kafkajs stays with a silent leader for five minutes
   });
   let isClosed = false;
   try {

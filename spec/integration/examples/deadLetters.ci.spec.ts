@@ -225,6 +225,34 @@ describe('a send', () => {
     expect(warnings[0]).toContain('cannot send to orders.dead yet');
   });
 
+  it('finds the new leader if the old one has fallen silent', async () => {
+    await using pair = await startCluster({ kafka: '4', brokers: 2, topics: { dead: { replicas: 2 } } });
+    const config = {
+      brokers: pair.bootstrapServers.split(',').reverse(),
+      requestTimeout: 1_000,
+      logLevel: logLevel.NOTHING,
+    };
+    const dead = await openDeadLetters('dead', config);
+    const raw = {
+      topic: 'orders',
+      partition: 0,
+      offset: 0,
+      key: null,
+      value: null,
+      headers: [],
+    } as unknown as Message;
+    const send = () => dead.send(raw, 'bad', { raw, attempt: 1, signal: AbortSignal.timeout(120_000) });
+    try {
+      await send();
+      pair.network.blackHole({ server: 'broker', number: 1 });
+      pair.moveLeader('dead', 0, 2);
+      await send();
+      expect(pair.messages('dead')).toHaveLength(2);
+    } finally {
+      await dead.close();
+    }
+  });
+
   it('waits for a topic that has disappeared, and does not create it', async () => {
     const { connector, running } = await startInOutage(() => cluster.deleteTopic('orders.dead'));
     cluster.createTopic('orders.dead');

@@ -274,14 +274,14 @@ export function describeRecipes(start: (properties: BrokerProperties) => Promise
       await expectNextRunToComplete();
     });
 
-    it.each([['SIGKILL', 'SIGKILL', 1]])(
-      'fails at %s, and misses nothing',
-      async (signal, status, leftovers) => {
-        expect(await finish(signalled(signal))).toMatchObject({ status });
-        expect([await exportedOffsets(), (await filesEndingIn('.tmp')).length]).toEqual([[], leftovers]);
-        await expectNextRunToComplete();
-      },
-    );
+    it.each([
+      ['SIGTERM', 1, 0],
+      ['SIGKILL', 'SIGKILL', 1],
+    ])('fails at %s, and misses nothing', async (signal, status, leftovers) => {
+      expect(await finish(signalled(signal))).toMatchObject({ status });
+      expect([await exportedOffsets(), (await filesEndingIn('.tmp')).length]).toEqual([[], leftovers]);
+      await expectNextRunToComplete();
+    });
 
     it('fails if the commit fails, and then repeats the messages in a second file', async () => {
       const late = job.replace('await connector.commitOffsets()', 'await connector.shutdown(); $&');
