@@ -215,7 +215,7 @@ describe('the programs on the pages', () => {
       await node.untilPrinted('hanging');
       node.child.kill('SIGTERM');
       expect(await node.exitCode()).toBe(0);
-      expect([...cluster.znodes('/consumers/supervised/ids').keys()]).toEqual(['/consumers/supervised/ids']);
+      expect(cluster.describeGroup('supervised')).toMatchObject({ state: 'Empty', members: [] });
     });
   });
 

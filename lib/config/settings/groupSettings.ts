@@ -75,7 +75,7 @@ export const GROUP_SETTINGS = {
     min: 3,
     kinds: IN_COORDINATOR_GROUP,
     doc: [
-      'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. If you do not set it, the member requests 30 s from brokers before Kafka 0.10.1, which usually allow no more, and 10 s from brokers that refuse its first request.',
+      'How long the coordinator waits for a heartbeat before it removes this member. Brokers usually require at least 6 s. If you do not set it, the member requests 30 s from brokers before Kafka 0.10.1, because Kafka 0.9 allows no more by default, and 10 s from brokers that refuse its first request.',
       '',
       'With `group.protocol=consumer`, the brokers set the session timeout. If you set a lower value, this member only stops delivering sooner when its heartbeats fail.',
     ].join('\n'),

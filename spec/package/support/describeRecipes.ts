@@ -38,10 +38,6 @@ function service(): string {
   const [imports, ...recipe] = blocksOf(PAGE, 'Dead letters').join('').split('\n');
   const subscribe = "const [stream] = (await connector.createMessageStreams({ orders: 1 })).get('orders');";
   const program = frame
-    .replace(
-      /'zookeeper\.connect'.*/,
-      "'group.membership': 'coordinator', 'bootstrap.servers': 'kafka1:9092,kafka2:9092',",
-    )
     .replace('thumbnails', 'orders-service')
     .replace(/const streams = .*(?=\} catch)/s, [subscribe, ...recipe].join('\n'));
   return [imports, STORE, program].join('\n');

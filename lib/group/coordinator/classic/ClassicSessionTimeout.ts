@@ -1,7 +1,7 @@
 import type { Context } from '../../../config/Context';
 import { INVALID_SESSION_TIMEOUT, NONE } from '../../../kafka/protocol/errorCodes';
 
-/** The default of `group.max.session.timeout.ms` before Kafka 0.10.1. */
+/** The default of `group.max.session.timeout.ms` in Kafka 0.9. */
 export const OLD_MAX_SESSION_MS = 30_000;
 /** The timeout to try if the brokers refuse the default. Their response does not say what they allow. */
 const FALLBACK_MS = 10_000;
