@@ -38,14 +38,6 @@ const COMPILER_OPTIONS = {
   exactOptionalPropertyTypes: true,
 };
 
-/** The changelog's upgrade steps that these programs need: a file, its old text, and the new text. */
-const UPGRADE_STEPS = [
-  ['spec/package/fixture/consumer.ts', 'toReadable({ highWaterMark: 4 })', 'toReadable()'],
-  ['spec/package/fixture/consumer.ts', '(message, { signal', '(message, { attempt: 1, signal'],
-  ['spec/package/fixture/consumer.ts', '(batch, { signal', '(batch, { attempt: 1, signal'],
-  ['spec/package/fixture/consumer.ts', '(message, null, { signal', '(message, null, { attempt: 1, signal'],
-] as const;
-
 interface Manifest {
   readonly files: readonly string[];
   readonly devDependencies: Readonly<Record<string, string>>;
@@ -69,10 +61,7 @@ describe('the programs of the previous release, with the current package install
     programs = [...files, ...fixtures.split('\n')].filter((file) => file.endsWith('.ts'));
     for (const file of programs) {
       await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
-      let text = await readReleased(file);
-      for (const [name, before, after] of UPGRADE_STEPS)
-        if (name === file) text = text.replace(before, after);
-      await writeFile(path.join(folder, file), text);
+      await writeFile(path.join(folder, file), await readReleased(file));
     }
     const tools = TOOLS.filter((name) => name in devDependencies).map(
       (name) => `${name}@${String(devDependencies[name])}`,
@@ -82,7 +71,7 @@ describe('the programs of the previous release, with the current package install
 
   afterAll(() => rm(folder, { recursive: true, force: true }));
 
-  it('compile after the upgrade steps', async () => {
+  it('compile unchanged', async () => {
     expect(programs).toEqual(
       expect.arrayContaining(['examples/ConsumerGroupExample.ts', 'spec/package/fixture/consumer.ts']),
     );
@@ -94,7 +83,7 @@ describe('the programs of the previous release, with the current package install
   it('run: ConsumerGroupExample prints the messages, and exits with 0 on SIGINT', async () => {
     await using cluster = await startCluster({ topics: { orders: 1 } });
     cluster.produce('orders', ['a', 'b']);
-    const args = `--zookeeper ${cluster.zookeeperConnect} --group g --topic orders --consumer-id c --from-beginning`;
+    const args = `--zookeeper ${cluster.zookeeperConnect} --group g --topic orders --consumer-id c`;
     // In the repository, tsx would follow the paths of tsconfig.json to lib/, and not load the installed package.
     const example = spawn(
       process.execPath,
