@@ -145,9 +145,11 @@ export function hadSlowStream(history: History, owner: Ownership): boolean {
   const endMs = stoppedMs(owner);
   const limitMs = maxPollMs - DECODING_MS;
   const processed = history.of(owner.member, 'processed', 'left at');
-  return history.of(owner.member, 'delivered').some(({ partition, atMs }) => {
+  return history.of(owner.member, 'delivered').some(({ partition, offset, atMs }) => {
     if (atMs > endMs - limitMs) return false;
-    const done = processed.find((one) => one.partition === partition && one.deliveredMs === atMs);
+    const done = processed.find(
+      (one) => one.partition === partition && one.offset === offset && one.deliveredMs === atMs,
+    );
     const doneMs = done?.atMs ?? Infinity;
     return doneMs - atMs >= limitMs && doneMs > endMs - sessionMs;
   });

@@ -290,21 +290,13 @@ export const lateCommitWaitedForCall = exception((history, { member, partition, 
 );
 
 /**
- * Allows a late commit to be dropped if its message has outlasted the drain timeout of the rebalance that releases the
- * partition. The next owner then repeats the message, even if it is finished before the release is complete.
+ * Allows a late commit to be dropped if its message has outlasted the drain timeout of the rebalance or shutdown that
+ * releases the partition. The next owner then repeats the message, even if it is finished before the release is complete.
  * See "still busy" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const lateCommitAfterDrainTimeout = exception(
-  (history, { member, stopMs, toMs }: Ownership, { fromMs }: LateCommit) =>
-    history
-      .of(member, 'drained')
-      .some(
-        ({ sinceMs, atMs }) =>
-          stopMs <= sinceMs &&
-          atMs - sinceMs >= history.rules.drainMs - TRANSIT_MS &&
-          atMs <= fromMs &&
-          fromMs <= toMs,
-      ),
+  (history, { stopMs, toMs }: Ownership, { fromMs }: LateCommit) =>
+    stopMs + history.rules.drainMs - TRANSIT_MS <= fromMs && fromMs <= toMs,
 );
 
 /**
