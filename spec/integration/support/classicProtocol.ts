@@ -1,10 +1,12 @@
 /** Reads and disturbs the requests of a group with the classic protocol, through its tap. */
 import { decodeAssignment, decodeSubscription } from '../../../lib/kafka/protocol/consumerProtocol';
+import { DESCRIBE_GROUPS } from '../../../lib/kafka/protocol/describeGroups';
 import { LEAVE_GROUP } from '../../../lib/kafka/protocol/groupRequests';
 import type { TestGroup } from '../../support/group/TestGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 import { BrokerConnection } from '../../support/produce/BrokerConnection';
-import { ByteWriter } from '../../support/produce/bytes';
+import { ByteWriter, type ByteReader } from '../../support/produce/bytes';
+import type { Request } from '../../support/produce/requests';
 import { WAIT_LIMIT_MS } from '../../support/waitFor';
 import { tapOf } from './groupTap';
 import { namesOf } from './partitionLists';
@@ -40,10 +42,26 @@ export function memberIdOf(group: TestGroup, { consumerId }: LocalMember): strin
 
 /** Removes a member from the group without telling it, as an operator can. */
 export async function removeMember(group: TestGroup, memberId: string): Promise<void> {
-  const connection = new BrokerConnection(tapOf(group).proxy.target, { timeoutMs: WAIT_LIMIT_MS });
   const body = new ByteWriter().string(group.name).string(memberId).toBuffer();
+  await askBroker(group, { apiKey: LEAVE_GROUP.key, apiVersion: 0, body, read: () => null });
+}
+
+/** The number of members that the coordinator lists, also during a rebalance. */
+export function countMembers(group: TestGroup): Promise<number> {
+  const body = new ByteWriter().int32(1).string(group.name).toBuffer();
+  const read = (response: ByteReader): number => {
+    response.int32(); // one group
+    response.int16(); // its error code
+    for (let n = 0; n < 4; n += 1) response.string(); // its id, state, protocol type and protocol
+    return response.int32();
+  };
+  return askBroker(group, { apiKey: DESCRIBE_GROUPS.key, apiVersion: 0, body, read });
+}
+
+async function askBroker<T>(group: TestGroup, request: Request<T>): Promise<T> {
+  const connection = new BrokerConnection(tapOf(group).proxy.target, { timeoutMs: WAIT_LIMIT_MS });
   try {
-    await connection.ask({ apiKey: LEAVE_GROUP.key, apiVersion: 0, body, read: () => null });
+    return await connection.ask(request);
   } finally {
     connection.close();
   }

@@ -20,6 +20,7 @@ export const REPEATED_SPECS: readonly string[] = [
   'integration/consumerProtocol/topics.release.spec.ts',
   'integration/coordinatorGroup/cooperative.ci.spec.ts',
   'integration/coordinatorGroup/cooperativeFaults.ci.spec.ts',
+  'integration/coordinatorGroup/formerMemberId.ci.spec.ts',
   'integration/examples/consumerGroupExample.ci.spec.ts',
   'integration/examples/programs.release.spec.ts',
   'integration/examples/recipesWithTimestamps.ci.spec.ts',

@@ -129,6 +129,8 @@ export class GroupSession implements CommittingMember {
    * this id, in case the rejection was wrong and the coordinator still counts the id as a member.
    */
   #refusedId = '';
+  /** The first member id that was dropped since the last assignment, or empty. A new coordinator may know only this id. */
+  #formerId = '';
   #generation: Generation | null = null;
   /**
    * The generations through which this member has kept its partitions without a break, including the current one. The
@@ -147,6 +149,7 @@ export class GroupSession implements CommittingMember {
     this.#requests = new MemberRequests(context, {
       cluster: options.cluster,
       memberId: () => this.#memberId,
+      formerId: () => this.#formerId,
       onFenced: (error) => {
         this.#end();
         options.onFenced(error);
@@ -219,7 +222,8 @@ export class GroupSession implements CommittingMember {
    * gives up its partitions. If the coordinator does not know the member id, the id is cleared.
    */
   joinAnswered(reaction: Reaction): void {
-    if (reaction === 'join as a new member') this.#memberId = '';
+    if (reaction === 'join as a new member') this.#dropId();
+    if (reaction === 'use the former id') this.#memberId = this.#formerId;
     if (isRemoval(reaction) && this.#generation?.isOwner === true) this.#removed();
   }
 
@@ -257,6 +261,7 @@ export class GroupSession implements CommittingMember {
     if (generation === null) return;
     generation.phase = 'stable';
     generation.isOwner = true;
+    this.#formerId = '';
     const halfMs = this.timeoutMs / 2;
     // SyncGroup renews the session, but we count the timeout from when the request was sent. If the group leader was
     // slow, little of that time is left. With less than half left, send a heartbeat now to renew the session again.
@@ -321,7 +326,7 @@ export class GroupSession implements CommittingMember {
    */
   forget(): void {
     this.#lose('the cluster was replaced');
-    this.#memberId = this.#refusedId = '';
+    this.#memberId = this.#refusedId = this.#formerId = '';
   }
 
   close(): void {
@@ -507,9 +512,14 @@ export class GroupSession implements CommittingMember {
     if (reaction === 'rejoin without partitions' && generation.phase === 'rejoining') return;
     if (reaction === 'join as a new member') {
       this.#refusedId = this.#isStatic ? '' : this.#memberId;
-      this.#memberId = '';
+      this.#dropId();
     }
     if (isRemoval(reaction)) this.#removed();
+  }
+
+  #dropId(): void {
+    this.#formerId ||= this.#memberId;
+    this.#memberId = '';
   }
 
   #removed(): void {

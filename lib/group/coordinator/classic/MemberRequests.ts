@@ -55,6 +55,8 @@ export interface MemberRequestsOptions {
   readonly cluster: Cluster;
   /** Returns the current member id, or an empty string if there is none. */
   readonly memberId: () => string;
+  /** Returns the member id that the member has dropped since its last assignment, or an empty string. */
+  readonly formerId: () => string;
   /** Called when another process has joined with the same `group.instance.id`. */
   readonly onFenced: (error: ConnectorError) => void;
 }
@@ -184,8 +186,21 @@ export class MemberRequests {
     if (name === 'JoinGroup' && this.sessionTimeout.joinAnswered(result.response.errorCode))
       return { ...result, reaction: 'retry' };
     const reaction = reactionTo(name, result.response.errorCode);
-    const isOwnJoin = reaction === 'stop' && this.#abandoned.takeOne();
-    return { ...result, reaction: isOwnJoin ? 'join as a new member' : reaction };
+    return { ...result, reaction: reaction === 'stop' ? this.#reactionToFencing(name) : reaction };
+  }
+
+  /**
+   * Tells a second process from the two cases in which a static member is fenced by an id of its own.
+   *
+   * One is an abandoned join that has arrived late. The other is a coordinator that has moved during a rebalance. A new
+   * id is stored only with the assignment, so the next coordinator still knows the former id. Joining with that id does
+   * not disturb a second process: if there is one, that join is fenced too.
+   */
+  #reactionToFencing(name: MemberRequest): Reaction {
+    if (this.#abandoned.takeOne()) return 'join as a new member';
+    const formerId = this.#options.formerId();
+    const hasTriedIt = name === 'JoinGroup' && this.#options.memberId() === formerId;
+    return formerId === '' || hasTriedIt ? 'stop' : 'use the former id';
   }
 
   /**

@@ -112,7 +112,8 @@ export async function joinGroup(session: GroupSession, options: JoinOptions): Pr
       ? withGracePeriod(signal, LEAVE_GRACE_MS, join)
       : join(signal));
     session.joinAnswered(outcome);
-    if (outcome !== 'join as a new member' && joined.memberId !== '') session.identify(joined.memberId);
+    const isIdRefused = outcome === 'join as a new member' || outcome === 'use the former id';
+    if (!isIdRefused && joined.memberId !== '') session.identify(joined.memberId);
     signal.throwIfAborted();
     if (outcome === 'use the new id') continue;
     if (outcome !== 'accept') {

@@ -25,6 +25,7 @@ export type MemberRequest =
  * - `rejoin`: join the next generation. The member still owns its partitions, so it can commit them first.
  * - `rejoin without partitions`: a new generation has formed without this member, so its partitions are lost.
  * - `join as a new member`: the coordinator has removed this member, so its partitions and its member id are lost.
+ * - `use the former id`: the coordinator may have forgotten this static member's new id, so join with the one before.
  * - `stop`: another process uses the same `group.instance.id`. Rejoining would only fence that process.
  * - `fail`: the error is permanent, and an operator has to fix it.
  */
@@ -35,6 +36,7 @@ export type Reaction =
   | 'rejoin'
   | 'rejoin without partitions'
   | 'join as a new member'
+  | 'use the former id'
   | 'stop'
   | 'fail';
 
