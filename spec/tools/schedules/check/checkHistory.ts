@@ -23,7 +23,7 @@ import {
 import { offsetsLast } from './expiryRules';
 import type { History } from './History';
 import { leavingTwiceIsReported, leftMessagesComeAgain } from './leftRules';
-import { concurrencyHolds, retriesAreCounted } from './loopRules';
+import { concurrencyHolds, drainsGiveNothingUp, retriesAreCounted } from './loopRules';
 import {
   cleanProcesses,
   eventLoopsTurn,
@@ -45,7 +45,12 @@ import { seeksTakeEffect } from './seekRules';
 import { settles } from './settles';
 import { nothingIsSkipped } from './skipRules';
 import { nothingStayingIsGivenUp, nothingStayingPauses } from './stayRules';
-import { untilHolds, untilNoticesMissingTopics, untilWaitsForCrashedOwner } from './untilRules';
+import {
+  untilHolds,
+  untilNoticesMissingTopics,
+  untilRejectsOnlyAtShutdown,
+  untilWaitsForCrashedOwner,
+} from './untilRules';
 import type { Violation } from './Violation';
 
 const GROUP_RULES = [
@@ -61,6 +66,7 @@ const GROUP_RULES = [
   leftMessagesComeAgain,
   leavingTwiceIsReported,
   untilNoticesMissingTopics,
+  untilRejectsOnlyAtShutdown,
   callsSucceed,
   commitsAreStored,
   delaysHold,
@@ -85,6 +91,7 @@ const OWNER_RULES = [
   lateCommitsFollow,
   listenerIsCalled,
   pausesHold,
+  drainsGiveNothingUp,
   untilHolds,
   untilWaitsForCrashedOwner,
   seeksTakeEffect,

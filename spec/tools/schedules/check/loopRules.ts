@@ -1,6 +1,8 @@
 /** The rules for the options `concurrency` and `retries`. */
 import { groupBy } from '../../../../lib/common/groupBy';
+import { realServerSlackMs, transitMs } from './exceptions';
 import type { EntryOf, History } from './History';
+import { lastOwnership, type PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
 export function* concurrencyHolds(history: History): Iterable<Violation> {
@@ -26,6 +28,24 @@ export function* retriesAreCounted(history: History): Iterable<Violation> {
     }
   }
   yield* retriesBeyondTheLimit(history);
+}
+
+/** Checks that `onFailure` gets no message that fails during a drain. Such a message must be delivered again. */
+export function* drainsGiveNothingUp(
+  history: History,
+  { name, ownerships }: PartitionHistory,
+): Iterable<Violation> {
+  for (const { member, partition, offset, deliveredMs, atMs } of history.all('given up')) {
+    if (partition !== name) continue;
+    const owner = lastOwnership(ownerships, member, deliveredMs);
+    if (owner === undefined || atMs <= owner.stopMs + transitMs(history) + realServerSlackMs(history))
+      continue;
+    yield {
+      rule: 'retries are counted',
+      atMs,
+      text: `${member} gave up ${name} at offset ${offset} during a drain`,
+    };
+  }
 }
 
 /** Reports each retry beyond the `retries` limit. Counting failures alone would miss an extra retry that succeeds. */

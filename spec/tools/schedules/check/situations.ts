@@ -43,6 +43,8 @@ export function situationsOf(history: History): Record<string, number> {
       .all('releasing')
       .filter(({ member, atMs }) => history.isShuttingDown(member, atMs)).length,
     'a loop with until whose topic is missing': history.all('topic missing').length,
+    'a loop with until that a shutdown leaves unfinished': history.all('end missed').length,
+    'a retry during a drain': retriesDuringDrains(history),
     'a start in old history': startsInOldHistory(history),
     'an address that hangs up': badAddresses(history, 'hangs up'),
     'an address that is silent': badAddresses(history, 'is silent'),
@@ -62,6 +64,10 @@ export function situationsOf(history: History): Record<string, number> {
       scene.all('committed elsewhere').length > 0 ? scene.all('commit').length : 0,
     'a ZooKeeper that has lost its data': claimsAfter(scene, scene.all('ZooKeeper emptied')),
     'a job after a crash': readAfter(scene, scene.all('killed')),
+    'a job that waits for a transaction': readAfter(
+      scene,
+      scene.all('gap').filter(({ kind }) => kind === 'abort marker'),
+    ),
     'a long delay': readAfter(scene, scene.all('delayed')),
     'a loop that rejects': readAfter(scene, scene.all('loop rejected')),
     'brokers that swap addresses': readAfter(scene, scene.all('addresses swapped')),
@@ -109,6 +115,17 @@ function waitsBehindHotKey(history: History): number {
         ),
     ),
   ).length;
+}
+
+function retriesDuringDrains(history: History): number {
+  const ownerships = partitionHistories(history).flatMap((one) => one.ownerships);
+  return history
+    .all('work retried')
+    .filter(({ member, partition, atMs }) =>
+      ownerships.some(
+        (one) => one.member === member && one.partition === partition && one.stopMs < atMs && atMs < one.toMs,
+      ),
+    ).length;
 }
 
 /** Counts how often a loop stopped at an offset given in its `until` option, although the log had more messages. */

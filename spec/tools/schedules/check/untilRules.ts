@@ -10,8 +10,8 @@ import {
   transitMs,
   untilDeliversRemovedMessages,
 } from './exceptions';
-import { topicOf, type EntryOf, type History } from './History';
-import { positionOf, stoppedMs, type PartitionHistory } from './PartitionHistory';
+import { topicOf, type History } from './History';
+import { positionOf, stoppedMs, type Ownership, type PartitionHistory } from './PartitionHistory';
 import { covers } from './timesWithoutDelivery';
 import type { Violation } from './Violation';
 
@@ -40,7 +40,7 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
       const text = `${member} delivered ${name} at offset ${beyond.offset} in a loop until ${limit}`;
       yield { rule, atMs: beyond.atMs, text };
     }
-    const owner = own.find((one) => one.fromMs < atMs && atMs < stoppedMs(one));
+    const owner = own.find((one) => one.fromMs < atMs && isOwedAt(history, one, atMs));
     if (owner === undefined) continue;
     const last = history.all('produced').findLast((one) => one.atMs < sinceMs && one.partition === name);
     const end = Math.min(limit, (last?.offset ?? -1) + 1);
@@ -54,6 +54,21 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
       continue;
     yield { rule, atMs, text: `${member} ended a loop at offset ${position} of ${name} instead of ${end}` };
   }
+}
+
+/**
+ * Whether a loop that ends normally at `atMs` must have read the owner's partition to its end. A rebalance takes that
+ * duty away along with the partition, but a shutdown does not.
+ */
+function isOwedAt(history: History, owner: Ownership, atMs: number): boolean {
+  return atMs < stoppedMs(owner) || history.isShuttingDown(owner.member, Math.min(owner.toMs, atMs));
+}
+
+/** Checks that only a shutdown makes a loop with `until` reject with CONNECTOR_CLOSED. */
+export function* untilRejectsOnlyAtShutdown(history: History): Iterable<Violation> {
+  for (const { member, atMs } of history.all('end missed'))
+    if (!history.isShuttingDown(member, atMs))
+      yield { rule, atMs, text: `a loop of ${member} rejected with CONNECTOR_CLOSED without a shutdown` };
 }
 
 /** Checks that a loop with `until` rejects if its topic does not exist, and for no topic that exists. */
@@ -70,7 +85,7 @@ export function* untilNoticesMissingTopics(history: History): Iterable<Violation
   for (const loop of history.all('end reached')) {
     const { member, scope, atMs } = loop;
     const topic = 'topic' in scope ? scope.topic : null;
-    if (topic === null || createdMs(topic) <= atMs || !hasEndedByItself(history, loop)) continue;
+    if (topic === null || createdMs(topic) <= atMs || removalEndsLoop(history, loop)) continue;
     if (outageHidesMissingTopic(history, loop)) continue;
     yield { rule, atMs, text: `a loop of ${member} ended normally, although topic ${topic} did not exist` };
   }
@@ -94,15 +109,11 @@ export function* untilWaitsForCrashedOwner(
     const hasHadPartitions = history
       .of(member, 'assigned')
       .some((one) => one.atMs <= atMs && one.partitions.length > 0);
-    if (!readsTopic || hasHadPartitions || !hasEndedByItself(history, loop)) continue;
+    if (!readsTopic || hasHadPartitions || removalEndsLoop(history, loop)) continue;
     yield {
       rule,
       atMs,
       text: `${member} ended a loop without partitions, while ${name} belonged to the dead ${owner.member}`,
     };
   }
-}
-
-function hasEndedByItself(history: History, loop: EntryOf<'end reached'>): boolean {
-  return !history.isShuttingDown(loop.member, loop.atMs) && !removalEndsLoop(history, loop);
 }

@@ -27,6 +27,7 @@ const CONSUMER = 'lib/group/coordinator/consumer';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const ADDRESSES = 'lib/common/HostAddresses.ts';
 const RUN_TASK = 'lib/stream/forEach/runTask.ts';
+const PARTITION_WORK = 'lib/stream/forEach/PartitionWork.ts';
 const END_OFFSETS = 'lib/stream/EndOffsets.ts';
 const EMPTY_STREAMS = 'lib/consumption/EmptyStreams.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
@@ -537,6 +538,38 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 23,
     rule: 'until holds',
     edits: [{ file: EMPTY_STREAMS, find: 'await this.#outwaitPredecessors(signal);', replace: ';' }],
+  },
+  {
+    name: 'until takes a shutdown for the end',
+    searchFrom: 10,
+    rule: 'until holds',
+    edits: [
+      {
+        file: 'lib/stream/Loop.ts',
+        find: '|| ends.wereProcessed) return null;',
+        replace: '|| true) return null;',
+      },
+    ],
+  },
+  {
+    name: 'until takes an open transaction for the end',
+    searchFrom: 10,
+    rule: 'until holds',
+    edits: [
+      {
+        file: END_OFFSETS,
+        find: "isolationLevel: 'read_uncommitted'",
+        replace: "isolationLevel: 'read_committed'",
+      },
+    ],
+  },
+  {
+    name: 'a drain cancels the retries of an overtaken message',
+    searchFrom: 22,
+    rule: 'nothing is repeated',
+    edits: [
+      { file: PARTITION_WORK, find: 'task.endRetriesAt(this.#retriesEndMs);', replace: 'task.endRetries();' },
+    ],
   },
   {
     name: 'largest skips what retention has left',

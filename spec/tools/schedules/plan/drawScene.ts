@@ -168,6 +168,7 @@ export function drawScene(draw: Draw, seed: number): Scene {
     isQuiet,
     swapsAddresses,
     deposesCoordinator,
+    opensTransaction: kind === 'job after a crash' && isSince(kafka, '1.1'),
   };
   if (kind === 'job after a crash') return asJob(scene);
   return LOOP_KINDS.includes(kind) ? withWorkLoop(draw, scene) : scene;

@@ -98,13 +98,15 @@ export class Stage {
         await this.#load.write(topic, n, messages);
   }
 
-  join(): void {
+  /** Starts a member, and returns its name. */
+  join(): string {
     const { member, group, kafka } = this.scene;
     const name = `s${this.#members.length + 1}`;
     const addresses = addressesOf(this.#addresses, { ...group, kafka });
     const settings = { ...member.settings, ...addresses, 'consumer.id': name, 'client.id': name };
     const world = { ...this.#world, servers: { cluster: this.#addresses } };
     this.#members.push(new Member({ ...member, name, settings }, world, this.record));
+    return name;
   }
 
   /** Starts the members, and waits until they have caught up with all topics. */

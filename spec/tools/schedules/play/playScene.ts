@@ -67,6 +67,10 @@ export async function playScene(scene: Scene, world: World, journal: Journal): P
       await coordinatorDeposed(stage);
       await restart(stage);
     }
+    if (scene.opensTransaction) {
+      await transactionStaysOpen(stage);
+      await restart(stage);
+    }
   } catch (error) {
     if (!(error instanceof Stuck)) throw error;
   } finally {
@@ -353,6 +357,29 @@ async function jobAfterACrash(stage: Stage): Promise<void> {
   await stage.write(SCENE_TOPICS);
   await stage.start();
   await stage.pass();
+}
+
+/**
+ * An open transaction hides later messages from two jobs. The first is shut down while it waits. The second must read
+ * these messages once the transaction is aborted.
+ */
+async function transactionStaysOpen(stage: Stage): Promise<void> {
+  const startJob = async (): Promise<string> => {
+    const job = stage.join();
+    await stage.until('the job has begun', (history) => history.of(job, 'reading').length > 0);
+    await sleep(stage.draw.between(1_000, 7_000));
+    return job;
+  };
+  await stage.write(SCENE_TOPICS);
+  stage.load.leaveGap('opened', TOPIC, 0);
+  await stage.write(SCENE_TOPICS);
+  await startJob();
+  await stage.stop();
+  const job = await startJob();
+  stage.load.leaveGap('abort marker', TOPIC, 0);
+  await stage.catchUp();
+  const loops = stage.scene.member.threads * SCENE_TOPICS.length;
+  await stage.until('the job has ended', (history) => history.of(job, 'end reached').length === loops);
 }
 
 /**

@@ -2,7 +2,7 @@ import { EmbeddedCluster } from '../../../../lib/testing';
 import { EmbeddedKafka } from '../../../../lib/testing/kafka/EmbeddedKafka';
 import { BROKERS, GROUP, RETENTION_MS, type Schedule } from '../plan/Schedule';
 import { consumerProtocolTimes, OFFSETS_TOPIC_SIZE, type EmbeddedServers } from '../play/World';
-import { appendGap, reportAbortedTransactions } from './gaps';
+import { appendGap, hideOpenTransactions, reportAbortedTransactions } from './gaps';
 import { BROKER_NAME } from './SimulatedNames';
 
 type ClusterPlan = Pick<Schedule, 'seed' | 'kafka' | 'zookeepers' | 'group' | 'hasExpiry' | 'hasNames'> & {
@@ -19,6 +19,7 @@ EmbeddedKafka.prototype.start = function (this: EmbeddedKafka) {
   starting.push(this);
   return startBrokers.call(this);
 };
+hideOpenTransactions();
 reportAbortedTransactions();
 
 export function embeddedServers(schedule: Schedule): Promise<EmbeddedServers> {

@@ -2,6 +2,7 @@
  * Cases in which the checker relaxes its rule "nothing is repeated". The cases in which an owner makes no final commit
  * are in lostPartitions.ts.
  */
+import { LONGEST_RETRY_MS } from '../../plan/Schedule';
 import { callsOf } from '../calls';
 import { exception, tolerance } from '../Exception';
 import type { Entry, EntryOf, History } from '../History';
@@ -29,13 +30,17 @@ export function mayRepeatAfterRelease(
 ): boolean {
   const needNotDrain =
     lossDoesNotWaitForWork(history, owner) ||
-    releaseCancelsRetry(history, partition, owner) ||
     releaseWithoutLoop(history, owner) ||
     releaseDuringPause(history, owner) ||
     partlyMarkedBatchIsOvertaken(history, partition, owner);
   return (
     (needNotDrain && offset >= positionOf(partition, owner, stoppedMs(owner))) ||
     workOutlastsDrainTimeout(history, partition, owner, offset) ||
+    unfinishedFailures(history, partition, owner).some(
+      (failed) =>
+        failed.delivery.offset <= offset &&
+        (releaseCancelsRetry(history, partition, failed) || retriesEndInDrain(history, owner, failed)),
+    ) ||
     earlierLoopFinishedAhead(history, partition, owner, offset)
   );
 }
@@ -68,20 +73,57 @@ export const workOutlastsDrainTimeout = exception(
  */
 export const earlyTimerMs = tolerance(({ rules }) => (rules.slackMs > 0 ? 5 : 0));
 
+/** A delivery whose work has failed and never succeeded, with the times of its failures. */
+interface Failed {
+  readonly delivery: Delivery;
+  readonly failuresMs: readonly number[];
+}
+
+function unfinishedFailures(history: History, partition: PartitionHistory, owner: Ownership): Failed[] {
+  const seek = seekOf(partition, owner, owner.toMs);
+  const failures = history.of(owner.member, 'work failed').filter((one) => one.partition === partition.name);
+  return partition.deliveries
+    .filter((one) => one.ownership === owner && one.seek === seek && !one.isProcessedWhileOwned)
+    .flatMap((delivery) => {
+      const own = failures.filter(
+        (one) => one.offset === delivery.offset && one.deliveredMs === delivery.atMs,
+      );
+      return own.length === 0 ? [] : { delivery, failuresMs: own.map(({ atMs }) => atMs) };
+    });
+}
+
 /**
- * Allows repeats after a release if the owner's work on some message failed and never succeeded. Once a release has
- * begun, failed messages are no longer retried. The repeats may start at the first message that was unfinished when the
- * release began.
+ * Allows a failed message to be repeated after a release, if no later message had overtaken it. A drain cancels the
+ * retries of such a message, because that repeats no other work.
  * See "A call of `forEach` fails" in docs/reference/delivery.md#rebalance-and-shutdown.
  */
 export const releaseCancelsRetry = exception(
-  (history, { name, deliveries }: PartitionHistory, owner: Ownership) => {
-    const failures = history.of(owner.member, 'work failed').filter(({ partition }) => partition === name);
-    return deliveries.some(
-      ({ ownership, offset, atMs, processedMs }) =>
-        ownership === owner &&
-        processedMs === Infinity &&
-        failures.some((one) => one.offset === offset && one.deliveredMs === atMs),
+  (history, { deliveries }: PartitionHistory, { delivery }: Failed) => {
+    const { member, ownership, seek, offset, atMs } = delivery;
+    const hasBatches = history.traitsOf(member)?.loop === 'forEachBatch';
+    const mayShareBatch = (one: Delivery): boolean =>
+      hasBatches && one.atMs === atMs && !one.isProcessedWhileOwned;
+    return deliveries.every(
+      (one) => one.ownership !== ownership || one.seek !== seek || one.offset <= offset || mayShareBatch(one),
+    );
+  },
+);
+
+/** For how long a drain still starts the retries of a message that others have overtaken. */
+const DRAIN_RETRIES_MS = 2_000;
+
+/**
+ * Allows repeats from an overtaken message on, if it has used up its retries during the drain, or its next retry may
+ * have been due after the drain's first 2 s.
+ * See "A call of `forEach` fails" in docs/reference/delivery.md#rebalance-and-shutdown.
+ */
+export const retriesEndInDrain = exception(
+  (history, { member, stopMs }: Ownership, { failuresMs }: Failed) => {
+    const { retries = Infinity } = history.traitsOf(member) ?? {};
+    const lastMs = Math.max(...failuresMs);
+    return (
+      (failuresMs.length > retries && lastMs >= stopMs) ||
+      lastMs + LONGEST_RETRY_MS > stopMs + DRAIN_RETRIES_MS
     );
   },
 );
