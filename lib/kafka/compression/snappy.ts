@@ -44,7 +44,7 @@ export function snappyBlock(compressed: Buffer, maxBytes: number, allocate?: All
  */
 function inflateFrom(start: number, compressed: Buffer, maxBytes: number, allocate?: Allocate): Buffer {
   const sizeBytes = snappyBlockSize(compressed, start, compressed.length);
-  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
+  assertFits(sizeBytes, maxBytes);
   const decoded = snappyLibrary.decode(compressed, sizeBytes, start);
   if (decoded !== null) return resultOf(decoded, allocate);
   const output = resultBuffer(sizeBytes, allocate);
@@ -61,7 +61,7 @@ function inflateBlocks(
 ): Buffer {
   let sizeBytes = 0;
   for (const { start, end } of blocks) sizeBytes += snappyBlockSize(compressed, start, end);
-  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
+  assertFits(sizeBytes, maxBytes);
   const output = resultBuffer(sizeBytes, allocate);
   let out = 0;
   for (const { start, end } of blocks) {
@@ -72,6 +72,10 @@ function inflateBlocks(
     out = outEnd;
   }
   return output;
+}
+
+function assertFits(sizeBytes: number, maxBytes: number): void {
+  if (sizeBytes > maxBytes) throw new TooLargeError(maxBytes);
 }
 
 /** Decompresses snappy data like `inflateSnappy`, but calls the application's `inflateBlock` for each raw block. */
