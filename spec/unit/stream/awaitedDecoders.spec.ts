@@ -198,25 +198,28 @@ describe('decoders.awaited', () => {
     expect([seen, parts.a.reader.processedOffset]).toEqual([[1, 0], 2]);
   });
 
-  it('drops a retry whose message is still being decoded when a release begins, even if it was overtaken', async () => {
+  it.each([
+    ['makes it if the message was overtaken', 2, ['1, attempt 1', '0, attempt 1', '0, attempt 2'], 2],
+    ['otherwise drops it', 1, ['0, attempt 1'], 0],
+  ])('is decoding for a retry when a release begins, and %s', async (_, count, expected, processedOffset) => {
     const parts = recordingParts({ valueDecoder: slowDecoder((offset) => (offset === 0 ? 100 : 0)) });
     const calls: string[] = [];
     void parts.stream.forEach(
-      async ({ offset }, { attempt }) => {
+      ({ offset }, { attempt }) => {
         calls.push(`${offset}, attempt ${attempt}`);
-        if (offset === 0) throw new Error('not yet');
-        await new Promise((resolve) => setTimeout(resolve, 500));
+        if (offset === 0 && attempt === 1) throw new Error('not yet');
       },
       { concurrency: 2, order: 'none', retries: 1, retryDelayMs: () => 10 },
     );
-    feed(parts.a, 2);
+    feed(parts.a, count);
     // The first decoding, and then the delay before the retry.
     await pass(100);
     await pass(10);
     const rebalanced = rebalance(parts);
-    for (let steps = 0; steps < 5; steps += 1) await pass(100);
+    await pass(100);
     await rebalanced;
-    expect([calls, parts.a.reader.processedOffset]).toEqual([['1, attempt 1', '0, attempt 1'], 0]);
+    expect(calls).toEqual(expected);
+    expect(parts.a.reader.processedOffset).toBe(processedOffset);
   });
 
   it('keeps the attempt count if the lease expires just before a retry', async () => {
