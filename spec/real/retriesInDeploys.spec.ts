@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ZookeeperConsumerConnector, type KafkaStream, type Message } from '../../lib';
 import { keyOf } from '../../lib/common/partitionNames';
 import { startCluster } from '../support/cluster/startCluster';
+import { addressOf } from '../support/group/everyKind';
 import { Producer } from '../support/produce/Producer';
 import { JOIN_LIMIT_MS, waitFor, withDeadline } from '../support/waitFor';
 
@@ -46,12 +47,10 @@ it.each([
       done.add(name);
     }
 
-    const group = kraft
-      ? ({
-          'group.membership': 'coordinator',
-          'bootstrap.servers': cluster.brokers.map(({ host, port }) => `${host}:${port}`),
-        } as const)
-      : { 'zookeeper.connect': cluster.zookeeperConnect };
+    const group =
+      'zookeeperConnect' in cluster
+        ? { 'zookeeper.connect': String(cluster.zookeeperConnect) }
+        : ({ ...addressOf(cluster), 'group.membership': 'coordinator' } as const);
     const members: { connector: ZookeeperConsumerConnector; loop?: Promise<void> }[] = [];
     async function join(): Promise<void> {
       const connector = new ZookeeperConsumerConnector({ ...group, 'group.id': 'g' }, { logger: null });

@@ -180,7 +180,8 @@ describe.each(['bootstrap.servers', 'zookeeper.connect'] as const)(
         if (moment !== 'connecting') connector.on(moment, () => void connector.shutdown());
         const creating = reader.streams(topic);
         if (moment === 'connecting') void connector.shutdown();
-        expect([await reader.readToEnd(await creating), connector.state]).toEqual(['', 'closed']);
+        await expect(reader.readToEnd(await creating)).rejects.toMatchObject({ code: 'CONNECTOR_CLOSED' });
+        expect(connector.state).toBe('closed');
       },
     );
   },
