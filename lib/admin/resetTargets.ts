@@ -147,7 +147,7 @@ export function notBeyondEnd(
   if (first === undefined) return offsetOf;
   throw wrongArguments([
     `the offset is beyond the end of ${namesOf(beyond)}, which would skip all messages there: ${keyOf(first)} ends at ` +
-      `${first.end}, not ${offsetOf(first)}. Give an offset inside the log, or reset to latest (--to-latest)`,
+      `${first.end}, not ${offsetOf(first)}. Give an offset inside the log, or reset to latest (reset-offsets --to-latest)`,
   ]);
 }
 
