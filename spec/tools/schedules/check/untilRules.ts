@@ -58,10 +58,17 @@ export function* untilHolds(history: History, partition: PartitionHistory): Iter
 
 /**
  * Whether a loop that ends normally at `atMs` must have read the owner's partition to its end. A rebalance takes that
- * duty away along with the partition, but a shutdown does not.
+ * duty away along with the partition, but a shutdown does not. Nor does an eager rebalance that a shutdown interrupts,
+ * because the partition may have been about to come back.
  */
 function isOwedAt(history: History, owner: Ownership, atMs: number): boolean {
-  return atMs < stoppedMs(owner) || history.isShuttingDown(owner.member, Math.min(owner.toMs, atMs));
+  const { member, toMs } = owner;
+  if (atMs < stoppedMs(owner) || history.isShuttingDown(member, Math.min(toMs, atMs))) return true;
+  return (
+    history.isShuttingDown(member, atMs) &&
+    !history.isCooperative(member) &&
+    !history.of(member, 'assigned', 'rebalanced').some((one) => one.atMs >= toMs && one.atMs <= atMs)
+  );
 }
 
 /** Checks that only a shutdown makes a loop with `until` reject with CONNECTOR_CLOSED. */
