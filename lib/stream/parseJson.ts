@@ -22,7 +22,13 @@ export function parseJson(text: string): unknown {
   // The exact parser is several times slower. The value is searched before the text, because that is faster, and because
   // many strings and fractions have 16 digits too.
   const mayBeRounded = contains(value, isUnsafeNumber) && LONG_DIGITS.test(text);
-  return mayBeRounded ? withBigInts(value, parse(text, null, EXACT)) : value;
+  if (!mayBeRounded) return value;
+  try {
+    return withBigInts(value, parse(text, null, EXACT));
+  } catch (cause) {
+    // The text is valid JSON, so the exact parser can only have run out of stack.
+    throw new RangeError('the JSON is nested too deeply to read its large integers exactly', { cause });
+  }
 }
 
 /**

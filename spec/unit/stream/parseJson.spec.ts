@@ -105,6 +105,6 @@ describe('parseJson', () => {
   it('limits nesting only beside a large integer, which it never rounds instead', () => {
     expect(() => parseJson(nested(100_000, '1'))).not.toThrow();
     expect(parseJson(nested(1000, `${ID}`))).toHaveProperty('a.0.'.repeat(500).slice(0, -1), ID);
-    expect(() => parseJson(nested(100_000, `${ID}`))).toThrow('call stack');
+    expect(() => parseJson(nested(100_000, `${ID}`))).toThrow('nested too deeply');
   });
 });
