@@ -1,4 +1,4 @@
-import { EventEmitter, once } from 'node:events';
+import { EventEmitter } from 'node:events';
 
 import { startCluster } from '../support/cluster/startCluster';
 import { TestGroup } from '../support/group/TestGroup';
@@ -9,7 +9,7 @@ it("a join that does not end fails with the member's events and log", async () =
   const member = group.prepare({ properties: { 'rebalance.drain.timeout.ms': 600_000 } });
   const listening = new EventEmitter();
   member.connector.setConsumerRebalanceListener({
-    beforeStartingFetchers: async () => void (await once(listening, 'done')),
+    beforeStartingFetchers: () => new Promise((resolve) => listening.once('done', resolve)),
   });
   const failure = await member.start(5_000).catch(String);
   listening.emit('done');

@@ -61,7 +61,8 @@ it.each([
         JOIN_LIMIT_MS,
         'the join',
       );
-      member.loop = (streams.get('orders')?.[0] as KafkaStream).forEach(work, {
+      const [stream] = streams.get('orders') as [KafkaStream];
+      member.loop = stream.forEach(work, {
         concurrency: 10,
         order: 'key',
         retries: 3,
