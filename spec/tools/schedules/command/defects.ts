@@ -420,7 +420,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'late commit lost',
-    searchFrom: 2,
+    searchFrom: 3,
     rule: 'late commits follow',
     edits: [{ file: MANUAL, find: 'this.#commitWhenProcessed(one);', replace: ';' }],
   },
