@@ -90,19 +90,23 @@ export const renewalKeepsTruncatedOffset = exception(
 
 /**
  * Allows a member to move the stored offset back to a truncation point, if that offset was stored by the retry of a
- * commit from before the truncation. The retry still points into the removed messages, even if the member has since
- * read that far in the new log.
+ * commit that was first sent before the truncation, or before the group had read that far in the new log. The retry
+ * still points into the removed messages, even if the member has since read that far.
  * See "moves it back" in docs/reference/delivery.md#truncated-log.
  */
 export const retryStoredTruncatedOffset = exception(
-  (_history, { partition, rewrite }: RewrittenLog, { rule, atMs }: Violation) => {
+  (_history, log: RewrittenLog, { rule, atMs }: Violation) => {
+    const { partition, rewrite } = log;
     if (rule !== 'offsets never go back' || rewrite.cause !== 'election') return false;
     const { commits } = partition;
     const back = commits.find((one) => one.atMs === atMs && one.offset === rewrite.endOffset);
     if (back === undefined) return false;
     const own = commits.filter((one) => one.member === back.member && one.sentMs < back.sentMs);
     const [retry, ...earlier] = own.toSorted((a, b) => b.sentMs - a.sentMs);
-    const attempts = earlier.slice(0, earlier.findIndex(({ sentMs }) => sentMs < rewrite.atMs) + 1);
+    const first = earlier.findIndex(
+      ({ offset, sentMs }) => sentMs < rewrite.atMs || log.isOld(offset, sentMs),
+    );
+    const attempts = earlier.slice(0, first + 1);
     return (
       attempts.length > 0 &&
       attempts.every((one) => one.offset === retry?.offset && (one.outcome !== 'stored' || one.isAbandoned))
