@@ -19,14 +19,18 @@ export const callBeganJustBeforeTimeout = exception(
 
 /**
  * Allows a seek or commit from a loop body to outlast the drain timeout, if the rebalance stopped waiting for that loop
- * body before the timeout. The call then waits for the rebalance to end, and holds nothing up.
+ * body before the timeout. The call then waits for the rebalance to end, and holds nothing up. The drain must have ended
+ * during the call, or the body's partition must have been released before the call.
  * See docs/reference/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const drainStopsWaitingForCaller = exception(
   (history, { member, origin, atMs }: Call, sinceMs: number) => {
     const drain = history.of(member, 'drained').find((one) => one.sinceMs === sinceMs);
     if (origin.place !== 'work' || drain === undefined) return false;
-    return drain.atMs >= atMs && drain.atMs < sinceMs + history.rules.drainMs - TRANSIT_MS;
+    const isReleased = history
+      .of(member, 'released')
+      .some((one) => one.atMs >= drain.atMs && one.atMs < atMs && one.partitions.includes(origin.partition));
+    return (drain.atMs >= atMs || isReleased) && drain.atMs < sinceMs + history.rules.drainMs - TRANSIT_MS;
   },
 );
 
