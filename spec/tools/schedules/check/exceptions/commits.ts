@@ -133,15 +133,20 @@ export const commitsOverlap = exception(
 /**
  * After a topic was recreated, allows the stored offset to go back to -1 ("no offset"). The previous commit must have
  * stored either 0 or a position in the old topic. Kafka deletes the offsets together with the topic, and a migrating
- * member then commits -1 to store its migration mark.
+ * member then commits -1 to store its migration mark. A migration may also copy the -1 while the topic is still deleted.
  * See docs/reference/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetWasDeletedWithTopic = exception(
-  (history, before: Commit, { partition, sentMs }: Commit) => {
+  (history, before: Commit, { member, partition, sentMs, isCopy }: Commit) => {
     const rewrite = history.rewriteOf(partition);
+    const isDeleted = history.deletionOf(member, partition, { fromMs: sentMs, toMs: sentMs }) !== undefined;
     // Testing for 0 also covers a commit of a position in the deleted topic, because `RewrittenLog.remaining` has
     // already replaced such offsets with 0.
-    return before.offset === 0 && rewrite?.cause === 'recreation' && rewrite.atMs < sentMs;
+    return (
+      before.offset === 0 &&
+      rewrite?.cause === 'recreation' &&
+      (rewrite.atMs < sentMs || (isCopy && isDeleted))
+    );
   },
 );
 
