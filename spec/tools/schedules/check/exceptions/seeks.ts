@@ -1,6 +1,6 @@
 /** Cases in which the checker relaxes its rule "seeks take effect". */
 import { exception } from '../Exception';
-import type { Commit, Seek } from '../PartitionHistory';
+import type { Commit, Ownership, PartitionHistory, Seek } from '../PartitionHistory';
 
 /**
  * With `order: 'key'` or `'none'`, allows the messages from a seek's offset on to start in any order, because they may
@@ -35,3 +35,18 @@ export const commitOnFormerConnection = exception((history, commit: Commit) => {
   const id = sessions.findLast(({ atMs }) => atMs <= sentMs)?.id;
   return sessions.some((one) => one.id === id && one.atMs > sentMs && one.atMs < arrivedMs);
 });
+
+/**
+ * Applies when a process was suspended during a rebalance, and finishes that rebalance with its old assignment when it
+ * resumes. If it then loses the partition without a delivery, and before `owner` releases it, it is not the next owner.
+ * See docs/reference/delivery.md#lost-session.
+ */
+export const resumedProcessIsNoSuccessor = exception(
+  (history, { deliveries }: PartitionHistory, owner: Ownership, other: Ownership) =>
+    other.end === 'lost' &&
+    other.toMs < owner.toMs &&
+    !deliveries.some(({ ownership }) => ownership === other) &&
+    history
+      .faultsOf(other.member, { fromMs: owner.fromMs, toMs: other.fromMs })
+      .some(({ kind }) => kind === 'stall'),
+);
