@@ -123,7 +123,7 @@ interface Round {
   readonly atMs: number;
   readonly hasMembers: boolean;
   readonly partitions: ReadonlyMap<string, PartitionSample>;
-  /** The `auto.commit.interval.ms` setting, or undefined if the user did not set it. */
+  /** The group's `--commit-interval`, or else `auto.commit.interval.ms`. Undefined if the user gave neither. */
   readonly givenIntervalMs: number | undefined;
 }
 

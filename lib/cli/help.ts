@@ -2,6 +2,9 @@ import type { Command } from './Command';
 import { COMMON_OPTIONS, OPTIONS, type Option, type OptionName } from './options';
 import { wrapped } from './textWidth';
 
+/** Where the explanation of an option starts. That of a longer option starts on the next line. */
+const HELP_COLUMN = 34;
+
 const EXIT_CODES = [
   'Exit codes:',
   '  0  success',
@@ -46,11 +49,9 @@ export function commandHelp(name: string, { summary, options, examples }: Comman
 function optionLines(names: readonly OptionName[], width: number): string[] {
   return names.flatMap((name) => {
     const { short, value = '', help }: Option = OPTIONS[name];
-    return entryLines(
-      `  ${short === undefined ? '   ' : `-${short},`} ${`--${name} ${value}`.padEnd(28)}`,
-      help,
-      width,
-    );
+    const head = `  ${short === undefined ? '   ' : `-${short},`} --${name} ${value}`;
+    if (head.length < HELP_COLUMN) return entryLines(head.padEnd(HELP_COLUMN), help, width);
+    return [head, ...entryLines(' '.repeat(HELP_COLUMN), help, width)];
   });
 }
 

@@ -79,6 +79,28 @@ export function maxWaitMs(text: string): number {
   throw invalidValue('max-wait', text, 'a duration such as 90s, 10m or PT1H, of at most 24 days');
 }
 
+/** Parses the values of `--commit-interval`, and returns the milliseconds by group. */
+export function commitIntervals(texts: readonly string[]): ReadonlyMap<string, number> {
+  const intervals = new Map<string, number>();
+  for (const text of texts) {
+    // A group's name may contain `=`, but a duration never does.
+    const [, group, duration] = /^(.+)=([^=]*)$/s.exec(text) ?? [];
+    if (group === undefined || duration === undefined)
+      throw invalidValue('commit-interval', text, 'GROUP=DURATION, such as orders-export=1h');
+    const ms = Math.ceil(durationIn(duration) ?? 0);
+    if (ms === 0 || !Number.isSafeInteger(ms))
+      throw invalidValue(
+        'commit-interval',
+        text,
+        'a duration above 0 after the last "=", such as 90s, 1h or PT1H',
+      );
+    if ((intervals.get(group) ?? ms) !== ms)
+      throw usageError(`--commit-interval: group ${excerpt(group)} is given two different intervals`);
+    intervals.set(group, ms);
+  }
+  return intervals;
+}
+
 /** Parses the value of `--offset`, which has the same syntax as kcat's `-o`. */
 export function startPosition(text: string): Start {
   if (text === 'beginning') return 'smallest';

@@ -13,7 +13,7 @@ import { AccessCheck, isLoopback } from '../monitor/AccessCheck';
 import { MonitorServer } from '../monitor/MonitorServer';
 import { loadPassword, PASSWORD_VARIABLE } from '../monitor/password';
 import { usageError } from '../options';
-import { hostName, intervalMs, portNumber } from '../optionValues';
+import { commitIntervals, hostName, intervalMs, portNumber } from '../optionValues';
 import { filterOf } from './lag';
 
 const DEFAULT_HOST = '127.0.0.1';
@@ -48,11 +48,13 @@ export const monitor: Command = {
     'password-file',
     'allow-host',
     'interval',
+    'commit-interval',
     'offsets-storage',
     'timeout',
   ],
   examples: [
     '--zookeeper zk1:2181/kafka',
+    '--bootstrap-server kafka1:9092 --commit-interval orders-export=1h',
     '--bootstrap-server kafka1:9092 --host 0.0.0.0 --password-file password.txt --allow-host lag.example.com',
   ],
   async run(invocation) {
@@ -60,10 +62,11 @@ export const monitor: Command = {
     const filter = filterOf(values);
     const port = portNumber(values.port ?? DEFAULT_PORT);
     const pauseMs = intervalMs(values.interval ?? DEFAULT_INTERVAL, MAX_INTERVAL_SECONDS);
+    const intervals = commitIntervals(values['commit-interval'] ?? []);
     const host = hostName('host', values.host ?? DEFAULT_HOST);
     const address = await addressOf(host);
     const accessCheck = await accessCheckOf(host, address, invocation);
-    const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs, filter);
+    const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs, filter, intervals);
     const board = new Board({ cluster: clusterOf(settings, filter), intervalMs: pauseMs });
     const server = new MonitorServer({
       board,

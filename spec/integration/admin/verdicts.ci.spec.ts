@@ -1,6 +1,8 @@
 import { GroupAdmin, type GroupList } from '../../../lib/admin';
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
+import { LocalMember } from '../../support/members/LocalMember';
+import { pollsLast } from '../../support/pollsLast';
 import { RunningMonitor } from '../../support/RunningMonitor';
 import { waitFor } from '../../support/waitFor';
 import { columnsOf, containing, LONG_TIMEOUT, startZkconsumer, zkconsumer } from '../../support/zkconsumer';
@@ -88,3 +90,34 @@ it.each(['groups', 'describe'])(
     }
   },
 );
+
+it('gives only the group of --commit-interval longer for a commit', async () => {
+  const hang = async (group: string): Promise<LocalMember> => {
+    await admin.resetOffsets(group, { topics: ['fresh'], to: 'earliest', execute: true });
+    return LocalMember.start({
+      zookeeperConnect: cluster.zookeeperConnect,
+      group,
+      topics: { fresh: 1 },
+      properties: { 'group.membership': 'coordinator', 'bootstrap.servers': cluster.bootstrapServers },
+      consume: false,
+    });
+  };
+  await using _export = await hang('team=export');
+  await using _other = await hang('other');
+  using clock = pollsLast(300_000);
+  await using monitor = await RunningMonitor.start(
+    `${address} --commit-interval team=export=1h --commit-interval mistyped=1h`,
+  );
+  const stalledIn = ({ groups }: Pick<GroupList, 'groups'>): string[] =>
+    groups.filter(({ verdict }) => verdict === 'stalled').map(({ group }) => group);
+  using events = await monitor.events();
+  await events.until('groups', (list) => stalledIn(list).length === 2);
+
+  expect(clock.nowMs).toBeGreaterThan(7_200_000);
+  expect(events.received.groups.map(stalledIn)).toContainEqual(['other']);
+  expect(stalledIn(await monitor.json<GroupList>('/api/groups'))).toEqual(['other', 'team=export']);
+  expect((await monitor.request('/metrics')).body).toContain('"team=export",verdict="stalled"} 1\n');
+  expect(monitor.command.stderr.match(/--commit-interval.*/g)).toEqual([
+    '--commit-interval: group "mistyped" is not among the monitored groups',
+  ]);
+});
