@@ -32,6 +32,7 @@ export type { Health, HealthProblem, HealthProblemCode } from './monitoring/prob
 export { registerMetrics, type MetricsRegistry } from './registerMetrics';
 export { decoders, type JsonDecoder } from './stream/decoders';
 export { forEachInThread } from './stream/thread/forEachInThread';
+export { forEachWindow } from './stream/window/forEachWindow';
 export { Blacklist, TopicFilter, Whitelist } from './topicFilter/TopicFilter';
 export type {
   AttemptContext,
@@ -50,10 +51,13 @@ export type {
   LoopOptions,
   Message,
   MessageBatch,
+  MessageWindow,
   NextOffset,
   OwnedPartition,
   StreamOptions,
   TopicPartition,
+  WindowOptions,
+  WindowWork,
   Work,
   WorkContext,
 } from './common/types';

@@ -10,6 +10,7 @@ export type ConnectorErrorCode =
   | 'STREAMS_EXIST'
   | 'STREAM_BUSY'
   | 'LOOP_LEFT_TWICE'
+  | 'WINDOW_UNFINISHED'
   | 'CONNECTOR_CLOSED'
   | 'SESSION_LOST'
   | 'REGISTRATION_INVALID'

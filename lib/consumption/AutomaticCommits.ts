@@ -72,14 +72,23 @@ export class AutomaticCommits {
     return this.#commits.commit(this.#partitions.claim, wanted, options);
   }
 
+  /** Commits a processed window at once, because a crash before the next periodic commit would repeat all of it. */
+  storeWindow(partitions: Iterable<PartitionTopicInfo>): void {
+    // A stopped partition gets its last commit anyway.
+    const due = [...partitions].filter((one) => one.isRunning && !one.hasPendingReset);
+    if (!this.#isEnabled || due.length === 0) return;
+    this.storeProcessed(due, ONCE).catch((error: unknown) => {
+      this.#context.logger.info('a window could not be committed; the next commit includes it', { error });
+    });
+  }
+
   /**
    * Takes the offsets that an automatic commit would store now. Returns null if there are none. Call this before the
    * partitions are abandoned, because work that ends after that may have been cut short.
    */
   prepareForLoss(): CommitAfterLoss | null {
     if (!this.#isEnabled) return null;
-    // If the histories differ, a reset is pending. The position may then be in a part of the log that was truncated.
-    const sound = this.#partitions.owned.filter(({ fetch, reader }) => fetch.history === reader.history);
+    const sound = this.#partitions.owned.filter(({ hasPendingReset }) => !hasPendingReset);
     const wanted = this.#processedIn(sound);
     const isDue = wanted.some(({ source, nextOffset }) => source.commits.needs(nextOffset));
     return isDue ? (write) => this.#commits.commitLost(wanted, write) : null;

@@ -34,6 +34,7 @@ import {
   type Loop,
   type LoopSettings,
   type LoopSource,
+  type UnfinishedWindow,
 } from './Loop';
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
@@ -157,6 +158,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     // Mark the current message as processed, so that the commit includes it. A rebalance will still wait until the
     // application has really finished with the message.
     this.inProgress?.partition.reader.markProcessed();
+    this.window?.markProcessed();
     await this.settings.commit(this);
   }
 
@@ -294,6 +296,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     return partition && { partition, offset: this.#inProgressOffset };
   }
 
+  get window(): UnfinishedWindow | null {
+    return this.#loop?.window ?? null;
+  }
+
   /** The message that is `inProgress`, if a drain must wait for it. */
   get awaitedMessage(): typeof this.inProgress {
     return this.#isGivenUp ? null : this.inProgress;
@@ -378,7 +384,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     });
   }
 
-  /** Aborts the unfinished `forEach` work on the selected partitions. The caller must have stopped these partitions. */
+  /** Aborts the unfinished `forEach` work or window on the selected partitions, which the caller must have stopped. */
   interrupt(which: Selection, why: string, advice?: string): void {
     this.#loop?.interrupt?.(which, why, advice);
   }

@@ -9,6 +9,7 @@ import type {
   KafkaStream,
   NextOffset,
   StreamOptions,
+  WindowOptions,
 } from '../common/types';
 import { unknownNameProblems, wrongArguments } from '../common/wrongArguments';
 import { decoders, isAwaited } from './decoders';
@@ -21,6 +22,7 @@ interface OptionsOfLoops {
   readonly forEach: NonNullable<Parameters<KafkaStream['forEach']>[1]>;
   readonly forEachBatch: NonNullable<Parameters<KafkaStream['forEachBatch']>[1]>;
   readonly forEachInThread: ForEachInThreadOptions;
+  readonly forEachWindow: WindowOptions;
 }
 
 /** Validates the value of an option. Returns null if it is valid, otherwise a description of the valid values. */
@@ -46,8 +48,7 @@ const aFunction: Rule = (value) => {
 const BATCH_RULES = {
   maxMessages: wholeFrom(1),
   minMessages: wholeFrom(1),
-  maxWaitMs: (value: unknown) =>
-    wholeFrom(0)(value) === null && Number(value) <= MAX_INT ? null : `a whole number from 0 to ${MAX_INT}`,
+  maxWaitMs: durationFrom(0),
 };
 const WORK_RULES = {
   until,
@@ -80,6 +81,7 @@ const RULES: {
     autoMark: (value) => (typeof value === 'boolean' ? null : 'true or false'),
   },
   forEachInThread: { ...WORK_RULES, workerData: () => null },
+  forEachWindow: { periodMs: durationFrom(1), until },
 };
 
 /** Throws for stream options that would otherwise fail only at the first message, or silently have no effect. */
@@ -173,14 +175,15 @@ export function signalProblem(signal: unknown): string | null {
     : `signal must be an AbortSignal, not ${typeof signal}`;
 }
 
-export function assertWork(loop: 'forEach' | 'forEachBatch', work: unknown): void {
+export function assertWork(loop: 'forEach' | 'forEachBatch' | 'forEachWindow', work: unknown): void {
   if (isGeneratorFunction(work))
     throw wrongArguments([`${loop} takes a plain or async function, not ${GENERATOR}`]);
   if (typeof work === 'function') return;
   const handler = ['eachMessage', 'eachBatch'].find((name) => name in Object(work));
   const got =
     handler === undefined ? shownValue(work) : `an object with ${handler}: pass that function itself`;
-  throw wrongArguments([`${loop} takes a function as its first argument, not ${got}`]);
+  const place = loop === 'forEachWindow' ? 'second' : 'first';
+  throw wrongArguments([`${loop} takes a function as its ${place} argument, not ${got}`]);
 }
 
 /**
@@ -202,6 +205,14 @@ function isNextOffset(entry: unknown): boolean {
 function wholeFrom(min: number): Rule {
   return (value) =>
     Number.isSafeInteger(value) && Number(value) >= min ? null : `a whole number from ${min}`;
+}
+
+/** Accepts the milliseconds that a timer can wait. */
+function durationFrom(min: number): Rule {
+  return (value) =>
+    wholeFrom(min)(value) === null && Number(value) <= MAX_INT
+      ? null
+      : `a whole number from ${min} to ${MAX_INT}`;
 }
 
 function oneOf(...choices: readonly string[]): Rule {

@@ -12,6 +12,21 @@ import { SlowStart } from './SlowStart';
  */
 const QUICK_MS = 50;
 
+/** What a warning tells the user of a loop to do. */
+interface Advice {
+  readonly sizeOption: string;
+  readonly forBlock: string;
+}
+
+const BATCH_ADVICE: Advice = {
+  sizeOption: 'maxMessages',
+  forBlock: 'Run the work in a thread with forEachInThread',
+};
+const WINDOW_ADVICE: Advice = {
+  sizeOption: 'max.poll.records',
+  forBlock: 'Divide long synchronous work, or move it to a worker thread',
+};
+
 /** The time limits that the batches of a group member must fit. */
 export interface BatchTimes {
   /** If the event loop is blocked for this long, the group session may expire. */
@@ -30,11 +45,13 @@ export interface BatchSizes {
   readonly maxMessages: number;
   /** True if the user has set the option `maxMessages`. Such batches are not fitted to the drain timeout. */
   readonly isChosen: boolean;
+  /** True for `forEachWindow`, which needs other advice than the loops that have `maxMessages`. */
+  readonly isInWindow: boolean;
 }
 
 /** What is known about a batch when its processing starts. */
-export interface StartedBatch extends Pick<MeasuredBatch, 'at' | 'size'> {
-  readonly minMessages: number;
+export interface StartedBatch
+  extends Pick<MeasuredBatch, 'at' | 'size'>, Pick<BatchSizes, 'minMessages' | 'isInWindow'> {
   /** How `DrainLimit` counts the batch. Null if it does not. */
   readonly kind: 'whole' | 'cut' | null;
   /** True if no batch of the topic had been completed by then. */
@@ -99,18 +116,20 @@ export class BatchLimits {
    *   batch, it counts as full, because large messages fill a fetch before they reach `maxMessages`.
    */
   start(at: TopicPartition, size: number, backlog: number, sizes: BatchSizes): StartedBatch {
-    const { minMessages, maxMessages, isChosen } = sizes;
+    const { minMessages, maxMessages, isChosen, isInWindow } = sizes;
     const counts =
       !isChosen && minMessages < maxMessages && Math.max(size, backlog) >= this.sizeFor(at, sizes);
     // A retry keeps its size, so it can be larger than the limit.
     const limit = Math.max(minMessages, this.#topics.get(at.topic)?.drain.of(at) ?? Infinity);
     const kind = limit < maxMessages ? (size <= limit ? 'cut' : null) : 'whole';
     const isFirst = this.#slowStart.isUnmeasured(at);
-    return { at, size, minMessages, kind: counts ? kind : null, isFirst, lostSessions: this.#lostSessions };
+    const lostSessions = this.#lostSessions;
+    return { at, size, minMessages, isInWindow, kind: counts ? kind : null, isFirst, lostSessions };
   }
 
   /** Adjusts the limits after a batch has been processed. */
-  end({ at, size, minMessages, kind, isFirst, lostSessions }: StartedBatch, result: BatchResult): void {
+  end(started: StartedBatch, result: BatchResult): void {
+    const { at, size, minMessages, kind, isFirst, lostSessions } = started;
     const { tookMs, blockedMs, isComplete, hasMarked, isLeftOut } = result;
     const { drainMs, pollMs } = this.#times;
     const batch = { at, size, tookMs, blockedMs };
@@ -123,18 +142,19 @@ export class BatchLimits {
     if (Math.max(tookMs, blockedMs) < quickMs && !this.#topics.has(at.topic)) return;
     const limits = this.#limitsOf(at);
     const { block, drain } = limits;
+    const advice = started.isInWindow ? WINDOW_ADVICE : BATCH_ADVICE;
 
     const isCutForBlock = block.adjust(batch, minMessages);
     if (lostSessions !== this.#lostSessions) block.sessionLost();
-    if (isCutForBlock) this.#warnOfBlock(batch, block.of(at));
+    if (isCutForBlock) this.#warnOfBlock(batch, block.of(at), advice);
 
-    if (isComplete && kind === 'cut') this.#warnOfDrain(drain.afterCutBatch(batch), hasMarked);
+    if (isComplete && kind === 'cut') this.#warnOfDrain(drain.afterCutBatch(batch), hasMarked, advice);
     else if (isComplete && kind === 'whole' && !isCutForBlock && !isDoubtful)
-      this.#warnOfDrain(drain.afterWholeBatch(batch), hasMarked);
+      this.#warnOfDrain(drain.afterWholeBatch(batch), hasMarked, advice);
 
     if (isLeftOut && tookMs > pollMs / 2) {
       limits.poll = new SizeLimit(fittingSize(size, tookMs, pollMs / 2));
-      this.#warnOfPoll(batch, limits.poll.of(at));
+      this.#warnOfPoll(batch, limits.poll.of(at), advice);
     } else if (isComplete && tookMs <= pollMs / 4) limits.poll.double(batch);
   }
 
@@ -161,34 +181,34 @@ export class BatchLimits {
     return limits;
   }
 
-  #warnOfBlock({ at, size, blockedMs }: MeasuredBatch, limit: number): void {
+  #warnOfBlock({ at, size, blockedMs }: MeasuredBatch, limit: number, advice: Advice): void {
     this.#warnOnce(
       'block',
       `the event loop was blocked for ${Math.round(blockedMs)} ms during a batch of ${keyOf(at)} ` +
         `(size ${size}), which can make the session expire. Batches of this topic are limited to ${limit} ` +
-        'while that helps. Run the work in a thread with forEachInThread',
+        `while that helps. ${advice.forBlock}`,
     );
   }
 
-  #warnOfDrain(finding: Finding | null, hasMarked: boolean): void {
+  #warnOfDrain(finding: Finding | null, hasMarked: boolean, advice: Advice): void {
     if (finding === null || finding.slow.size === 1) return;
     const tooLong = `${durationText(finding.slow)}, which is more than half of ${this.#times.drainLimit}`;
     const harm = hasMarked
       ? 'Other partitions and rebalances may have to wait for such batches'
       : 'A rebalance can repeat such batches';
-    const advice =
+    const cure =
       finding.fittingSize === null
         ? 'Smaller ones have lowered the throughput, so raise that timeout'
-        : sizeAdvice(finding.fittingSize);
-    this.#warnOnce('drain', `${tooLong}. ${harm}. ${advice}`);
+        : sizeAdvice(finding.fittingSize, advice);
+    this.#warnOnce('drain', `${tooLong}. ${harm}. ${cure}`);
   }
 
-  #warnOfPoll(batch: MeasuredBatch, limit: number): void {
+  #warnOfPoll(batch: MeasuredBatch, limit: number, advice: Advice): void {
     if (batch.size === 1) return;
     this.#warnOnce(
       'poll',
       `${durationText(batch)}, which is too long for max.poll.interval.ms (${this.#times.pollMs}), so its stream ` +
-        `has lost its partitions. ${sizeAdvice(limit)}`,
+        `has lost its partitions. ${sizeAdvice(limit, advice)}`,
     );
   }
 
@@ -202,6 +222,6 @@ function durationText({ at, size, tookMs }: MeasuredBatch): string {
   return `a batch of ${keyOf(at)} (size ${size}) took ${Math.round(tookMs)} ms`;
 }
 
-function sizeAdvice(size: number): string {
-  return `The connector now makes batches smaller. Set maxMessages to ${size}`;
+function sizeAdvice(size: number, { sizeOption }: Advice): string {
+  return `The connector now makes batches smaller. Set ${sizeOption} to ${size}`;
 }

@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url';
 import { shownValue } from '../../common/shownValue';
 import type { ForEachInThreadOptions, KafkaStream } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
+import { assertStream } from '../assertStream';
 import { decoders, kindOfDecoder } from '../decoders';
 import type { MessageStream } from '../MessageStream';
 import { assertLoopOptions } from '../streamOptions';
@@ -29,7 +30,8 @@ export async function forEachInThread(
   module: string | URL,
   options: ForEachInThreadOptions = {},
 ): Promise<void> {
-  assertPlainStream(stream);
+  assertStream('forEachInThread', stream);
+  assertNoDecoders(stream);
   const url = urlOf(module);
   assertLoopOptions('forEachInThread', options);
   const call = new ThreadLoop(stream, url, options).run();
@@ -37,14 +39,7 @@ export async function forEachInThread(
   await call.finally(() => stream.threadCalls.delete(call));
 }
 
-function assertPlainStream(given: unknown): asserts given is MessageStream<Buffer, Buffer> {
-  const { settings, queue } = (given ?? {}) as Partial<MessageStream<unknown, unknown>>;
-  if (settings === undefined || queue === undefined) {
-    const shown = Array.isArray(given) ? 'an array: call it for each stream' : shownValue(given);
-    throw wrongArguments([
-      `forEachInThread takes a stream of createMessageStreams as its first argument, not ${shown}`,
-    ]);
-  }
+function assertNoDecoders({ settings }: MessageStream<Buffer, Buffer>): void {
   const names = (['keyDecoder', 'valueDecoder'] as const).filter(
     (name) => kindOfDecoder(settings[name] ?? decoders.view) !== 'view',
   );

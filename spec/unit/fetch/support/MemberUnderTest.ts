@@ -110,6 +110,7 @@ export class MemberUnderTest implements AsyncDisposable {
         wakeFetchers: this.consumption.wakeFetchers,
         maxChunks: config['queued.max.message.chunks'],
         timeoutMs: -1,
+        onWindowProcessed: () => undefined,
         onFailure: () => undefined,
       });
       this.consumption.streams.add(stream);

@@ -4,7 +4,7 @@ import { Draw } from '../../../support/Draw';
 import { useStoppedClock } from '../support/stoppedClock';
 
 const TIMES = { dangerousMs: 750, drainMs: 2_000, drainLimit: 'the drain timeout', pollMs: 300_000 };
-const DEFAULT_SIZES = { minMessages: 1, maxMessages: 1_000, isChosen: false };
+const DEFAULT_SIZES = { minMessages: 1, maxMessages: 1_000, isChosen: false, isInWindow: false };
 const CHOSEN_SIZES = { ...DEFAULT_SIZES, isChosen: true };
 
 type Work = (size: number, index: number) => Partial<BatchResult>;

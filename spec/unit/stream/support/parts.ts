@@ -108,6 +108,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     logger: silentLogger,
     commit: () => Promise.reject(new Error('this stream has no connector')),
     onFailure: (_, error) => failures.push(error),
+    onWindowProcessed: () => undefined,
     ...settings,
   });
   startStream(stream, VALID_LEASE);

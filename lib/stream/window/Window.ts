@@ -1,0 +1,167 @@
+import { ConnectorError } from '../../common/errors';
+import type { MessageBatch, MessageWindow } from '../../common/types';
+import type { UnfinishedWindow } from '../Loop';
+import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
+
+const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
+
+/**
+ * The states of a window.
+ *
+ * - `open`: it takes more batches.
+ * - `ended`: it takes no more, but its reader does not know that yet.
+ * - `read`: its reader has seen the end. Only then can it count as processed.
+ * - `spoiled`: its reader has stopped early, a second reader has started, or its call has ended before its reader.
+ */
+type State = 'open' | 'ended' | 'read' | 'spoiled';
+
+/** For each state, the states from which it can be entered. Any other change is ignored. */
+const ENTERED_FROM: Readonly<Record<Exclude<State, 'open'>, readonly State[]>> = {
+  ended: ['open'],
+  read: ['open', 'ended'],
+  spoiled: ['open', 'ended', 'read'],
+};
+
+/** What a window needs from its loop. */
+interface WindowSource<K, V> {
+  readonly threadId: string;
+  /** Undefined if the clock does not end the window. */
+  readonly periodMs: number | undefined;
+  /** Resolves with the next batch, or with `done` once the window takes no more. */
+  readonly next: () => Promise<IteratorResult<MessageBatch<K, V>, undefined>>;
+  /** Called when the window stops taking batches. */
+  readonly onEnd: () => void;
+}
+
+/** A window, from its first batch until the call for it has ended. */
+export class Window<K, V> implements UnfinishedWindow {
+  readonly #source: WindowSource<K, V>;
+  readonly #startMs: number;
+  readonly #partitions = new Set<PartitionTopicInfo>();
+  readonly #aborter = new AbortController();
+  #state: State = 'open';
+  /** The batch that has opened the window, until the reader has taken it. */
+  #first: MessageBatch<K, V> | null = null;
+  #hasReader = false;
+  #timer: NodeJS.Timeout | undefined;
+  #onProcessed: (() => void) | null = null;
+
+  constructor(source: WindowSource<K, V>) {
+    const { periodMs } = source;
+    const nowMs = Date.now();
+    this.#source = source;
+    this.#startMs = periodMs === undefined ? nowMs : nowMs - (nowMs % periodMs);
+    if (periodMs !== undefined) this.#endAfter(periodMs);
+  }
+
+  get partitions(): ReadonlySet<PartitionTopicInfo> {
+    return this.#partitions;
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  /** Aborted if one of the window's partitions is taken away before its call has ended. */
+  get signal(): AbortSignal {
+    return this.#aborter.signal;
+  }
+
+  add(partition: PartitionTopicInfo): void {
+    this.#partitions.add(partition);
+  }
+
+  /** Returns the application's view of the window, which begins with this batch. */
+  present(first: MessageBatch<K, V>): MessageWindow<K, V> {
+    this.#first = first;
+    return { periodStart: new Date(this.#startMs), end: this.end, [Symbol.asyncIterator]: this.#newReader };
+  }
+
+  readonly end = (): void => this.#enter('ended');
+
+  abort(reason: ConnectorError): void {
+    this.end();
+    this.#aborter.abort(reason);
+  }
+
+  markProcessed(): void {
+    // After an abort, the application may have rolled the window back.
+    if (this.#state !== 'read' || this.signal.aborted) return;
+    for (const { reader } of this.#partitions) reader.markProcessed();
+  }
+
+  whenProcessed(callback: () => void): void {
+    this.#onProcessed = callback;
+  }
+
+  /**
+   * Called when the call for the window has resolved in time.
+   *
+   * @throws ConnectorError WINDOW_UNFINISHED
+   */
+  finish(): void {
+    if (this.#state !== 'read') throw this.#unfinishedError();
+    this.markProcessed();
+    this.#onProcessed?.();
+  }
+
+  /** Shuts out a reader that is still running. Unless the window is processed, its messages are delivered again. */
+  close(): void {
+    this.#stopReading();
+    for (const partition of this.#partitions) partition.repeatUnfinished();
+  }
+
+  #enter(next: keyof typeof ENTERED_FROM): void {
+    if (!ENTERED_FROM[next].includes(this.#state)) return;
+    const wasOpen = this.isOpen;
+    this.#state = next;
+    if (!wasOpen) return;
+    clearTimeout(this.#timer);
+    this.#source.onEnd();
+  }
+
+  /** Reads the clock again when the timer fires. If that is early, the rest of the period would get a second window. */
+  #endAfter(periodMs: number): void {
+    const passedMs = Date.now() - this.#startMs;
+    if (passedMs < 0 || passedMs >= periodMs) this.end();
+    else this.#timer = setTimeout(() => this.#endAfter(periodMs), periodMs - passedMs);
+  }
+
+  readonly #newReader = (): AsyncIterableIterator<MessageBatch<K, V>> => {
+    // A second reader would get only the rest, so the retry of a failed write would seem to succeed.
+    if (this.#hasReader) this.#enter('spoiled');
+    this.#hasReader = true;
+    const reader: AsyncIterableIterator<MessageBatch<K, V>> = {
+      next: () => this.#read(),
+      return: () => {
+        this.#stopReading();
+        return Promise.resolve(DONE);
+      },
+      [Symbol.asyncIterator]: () => reader,
+    };
+    return reader;
+  };
+
+  async #read(): Promise<IteratorResult<MessageBatch<K, V>, undefined>> {
+    if (this.#state === 'read') return DONE;
+    if (this.#state === 'spoiled') throw this.#unfinishedError();
+    const value = this.#first;
+    this.#first = null;
+    const result = value === null ? await this.#source.next() : { value, done: false as const };
+    if (result.done === true) this.#enter('read');
+    return result;
+  }
+
+  #stopReading(): void {
+    if (this.#state !== 'read') this.#enter('spoiled');
+  }
+
+  #unfinishedError(): ConnectorError {
+    return new ConnectorError(
+      'WINDOW_UNFINISHED',
+      `a window of ${this.#source.threadId} was not read exactly once to its end, so a new loop gets its messages ` +
+        'again. Await the reader in your function, and do not catch its errors. To finish a window early, call ' +
+        'window.end() and read on',
+    );
+  }
+}
