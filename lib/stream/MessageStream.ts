@@ -39,7 +39,7 @@ import {
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
 import { PullLoop } from './PullLoop';
-import { refusePipelines } from './readAhead';
+import { refuseAdapters, refusePipelines } from './readAhead';
 import { assertLoopOptions, assertNoOffsets, assertWork } from './streamOptions';
 
 const NO_LEASE: Lease = { endsAtMs: -Infinity, isValid: false, whenValid: () => undefined };
@@ -120,6 +120,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   // --- called by the application -----------------------------------------------------------------------------------
 
   [Symbol.asyncIterator](): AsyncIterableIterator<Message<K, V>> {
+    if (this.settings.commitsAutomatically) refuseAdapters(MessageStream.prototype[Symbol.asyncIterator]);
     return this.messages();
   }
 
