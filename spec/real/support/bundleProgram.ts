@@ -14,14 +14,24 @@ export async function bundleProgram(
   file: string,
   change: (code: string) => string = String,
 ): Promise<string> {
-  const contents = change(await readFile(file, 'utf8'));
+  return bundle(change(await readFile(file, 'utf8')), path.dirname(file));
+}
+
+/** The same for a program from the manual. The bundle is CommonJS, so its top-level `await` moves into a function. */
+export function bundlePageProgram(code: string): Promise<string> {
+  const IMPORTS = /^ *import .*;$/gm;
+  const imports = code.match(IMPORTS) ?? [];
+  return bundle(`${imports.join('\n')}\nvoid (async () => {${code.replace(IMPORTS, '')}})();`, ROOT);
+}
+
+async function bundle(contents: string, resolveDir: string): Promise<string> {
   const outfile = path.join(
     ROOT,
     'build/programs',
     `${createHash('sha256').update(contents).digest('hex')}.js`,
   );
   await build({
-    stdin: { contents, loader: 'ts', resolveDir: path.dirname(file) },
+    stdin: { contents, loader: 'ts', resolveDir },
     alias: { 'zookeeper-consumer-connector': path.join(ROOT, 'lib/index.ts') },
     bundle: true,
     packages: 'external',
