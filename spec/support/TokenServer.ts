@@ -9,6 +9,7 @@ export interface TokenRequest {
   /** The decoded `id:secret` from the Authorization header. */
   readonly credentials: string;
   readonly body: string;
+  readonly userAgent: string | undefined;
 }
 
 /** Returns the status and body of the response, or undefined to leave the request unanswered. */
@@ -35,8 +36,9 @@ export class TokenServer implements Disposable {
       const credentials = Buffer.from(message.headers.authorization?.slice(6) ?? '', 'base64').toString();
       text(message).then(
         (body) => {
-          this.requests.push({ credentials, body });
-          const [status, content] = respond({ credentials, body }) ?? [];
+          const request = { credentials, body, userAgent: message.headers['user-agent'] };
+          this.requests.push(request);
+          const [status, content] = respond(request) ?? [];
           if (status !== undefined)
             response.writeHead(status, { location: this.url }).end(JSON.stringify(content));
         },

@@ -128,6 +128,8 @@ function post(endpoint: TokenEndpoint, signal: AbortSignal): Promise<IncomingMes
       Accept: 'application/json',
       Authorization: `Basic ${Buffer.from(credentials.join(':')).toString('base64')}`,
       'Content-Type': 'application/x-www-form-urlencoded',
+      // Node sends none by itself, and some firewalls refuse a request without one.
+      'User-Agent': 'zookeeper-consumer-connector',
     },
   };
   return new Promise((resolve, reject) => {

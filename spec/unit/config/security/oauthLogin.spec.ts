@@ -33,7 +33,7 @@ describe('a token endpoint', () => {
     const logIn = loginWith(settings);
     const messages = [...(await Promise.all([logIn(), logIn()])), await logIn()];
     expect(new Set(messages)).toEqual(new Set(['n,,\x01auth=Bearer abc\x01logicalCluster=lkc-1\x01\x01']));
-    expect(server.requests).toEqual([
+    expect(server.requests).toMatchObject([
       { credentials: 'app:hush+hush', body: 'grant_type=client_credentials&scope=a+b%2Fc' },
     ]);
   });
@@ -47,9 +47,15 @@ describe('a token endpoint', () => {
       'sasl.oauthbearer.scope': 'kafka',
       'sasl.oauthbearer.header.urlencode': 'true',
     })();
-    expect(server.requests).toEqual([
+    expect(server.requests).toMatchObject([
       { credentials: 'new:a%2Bb', body: 'grant_type=client_credentials&scope=kafka' },
     ]);
+  });
+
+  it('gets a User-Agent, which some firewalls require', async () => {
+    using server = await TokenServer.start(() => GRANTED);
+    await loginWith(tokenSettings(server.url, ACCOUNT))();
+    expect(server.requests).toMatchObject([{ userAgent: 'zookeeper-consumer-connector' }]);
   });
 
   it('is asked again after a temporary failure', async () => {
