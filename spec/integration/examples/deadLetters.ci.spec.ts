@@ -258,6 +258,21 @@ describe('a send', () => {
     }
   });
 
+  it('goes to the new leader if the only bootstrap broker is down', async () => {
+    await using pair = await startCluster({ kafka: '4', brokers: 2, topics: { dead: { replicas: 2 } } });
+    pair.moveLeader('dead', 0, 1);
+    const brokers = pair.bootstrapServers.split(',').slice(0, 1);
+    const dead = await openDeadLetters('dead', { brokers, logLevel: logLevel.NOTHING });
+    try {
+      await sendOne(dead);
+      await pair.stopBroker(1);
+      await sendOne(dead);
+      expect(pair.messages('dead')).toHaveLength(2);
+    } finally {
+      await dead.close();
+    }
+  });
+
   it('waits for a topic that has disappeared, and does not create it', async () => {
     const { connector, running } = await startInOutage(() => cluster.deleteTopic('orders.dead'));
     cluster.createTopic('orders.dead');
@@ -302,11 +317,12 @@ describe('the producer', () => {
     await waitFor(() => connections().length === 0, { description: 'the end of all connections' });
   }
 
-  it('is connected only from the first dead letter until close', async () => {
+  it('is connected from the start until close', async () => {
     const dead = await open();
-    await untilDisconnected();
+    await waitFor(() => connections().length === 1, { description: "the end of the admin's connection" });
+    const atStart = connections();
     await sendOne(dead);
-    expect(connections()).toHaveLength(1);
+    expect(connections()).toEqual(atStart);
     await dead.close();
     await untilDisconnected();
   });
@@ -319,28 +335,24 @@ describe('the producer', () => {
     await untilDisconnected();
   });
 
-  it.each(['first', 'later'])(
-    'leaves no connection if kafkajs retries %s sends beyond close',
-    async (which) => {
-      let failures = 0;
-      const dead = await open('orders.dead', {
-        retry: { retries: 1_000, initialRetryTime: 50, maxRetryTime: 50 },
-        logCreator:
-          () =>
-          ({ level }) => {
-            if (level === logLevel.ERROR) failures++;
-          },
-      });
-      if (which === 'later') await sendOne(dead);
-      await cluster.stopBroker(1);
-      const sends = Promise.allSettled([sendOne(dead), sendOne(dead), sendOne(dead)]);
-      await waitFor(() => failures > 10, { description: 'the retries of kafkajs' });
-      await dead.close();
-      await cluster.startBroker(1);
-      expect(await sends).toContainEqual({ status: 'fulfilled', value: undefined });
-      await untilDisconnected();
-    },
-  );
+  it('leaves no connection if kafkajs retries sends beyond close', async () => {
+    let failures = 0;
+    const dead = await open('orders.dead', {
+      retry: { retries: 1_000, initialRetryTime: 50, maxRetryTime: 50 },
+      logCreator:
+        () =>
+        ({ level }) => {
+          if (level === logLevel.ERROR) failures++;
+        },
+    });
+    await cluster.stopBroker(1);
+    const sends = Promise.allSettled([sendOne(dead), sendOne(dead), sendOne(dead)]);
+    await waitFor(() => failures > 10, { description: 'the retries of kafkajs' });
+    await dead.close();
+    await cluster.startBroker(1);
+    expect(await sends).toContainEqual({ status: 'fulfilled', value: undefined });
+    await untilDisconnected();
+  });
 });
 
 it('a mistyped topic is refused at the start, and is not created', async () => {
