@@ -86,7 +86,7 @@ export class BrokerHints {
   }
 }
 
-export function withAdvice(error: ConnectorError, { advice }: Hint): ConnectorError {
+export function withAdvice(error: ConnectorError, { advice }: Pick<Hint, 'advice'>): ConnectorError {
   const { code, message, context, cause } = error;
   return message.includes(advice)
     ? error

@@ -35,6 +35,36 @@ it.each([
   },
 );
 
+describe('for a ZooKeeper group with leftover offsets in Kafka', () => {
+  it.each(['delete-group'])('%s says how to keep the offsets in ZooKeeper', async (command) => {
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await AdminGroup.on(cluster);
+    await group.commit([2, 2, 2], 'kafka');
+    await group.commit([9, 9, 9], 'zookeeper');
+    const line = `${command.replace('TOPIC', group.topic)} -b ${cluster.bootstrapServers} -G ${group.name}`;
+    expect(await zkconsumer(line)).toMatchObject({
+      code: 2,
+      stderr: withKeywords(
+        '--zookeeper … also deletes its offsets in ZooKeeper unless … (--offsets-storage) to kafka',
+      ),
+    });
+    await zkconsumer(`${line} --zookeeper ${cluster.zookeeperConnect} --offsets-storage kafka`);
+    expect(await group.offsets('kafka')).toEqual([-1, -1, -1]);
+    expect(await group.offsets('zookeeper')).toEqual([9, 9, 9]);
+  });
+
+  it('delete-group does not guess the store for a restore', async () => {
+    await using cluster = await startCluster({ kafka: '3.9' });
+    await using group = await AdminGroup.on(cluster);
+    await group.commit([2, 2, 2], 'kafka');
+    await group.commit([9, 9, 9], 'zookeeper');
+    expect(await group.run('delete-group')).toMatchObject({
+      code: 0,
+      stderr: withKeywords('import-offsets … --offsets-storage with the store that its members commit to'),
+    });
+  });
+});
+
 it.each([
   ['3.9', 'brokers', {}, 'CONFIG_INVALID'],
   ['3.9', 'brokers', { 'offsets.storage': 'kafka' }, 'kafka'],
@@ -133,6 +163,18 @@ describe('consume --execute with --zookeeper', () => {
     cluster.failNextRequest({ api: 'FindCoordinator', errorCode, times: 100 });
     const line = `consume --zookeeper ${cluster.zookeeperConnect} -G g -t t -e --execute`;
     expect(await zkconsumer(line)).toMatchObject({ code, stdout });
+  });
+
+  it('names the option with which it needs no coordinator', async () => {
+    await using cluster = await startCluster({ kafka: '3.9', topics: { t: 1, __consumer_offsets: 1 } });
+    cluster.produce('t', ['a']);
+    cluster.failNextRequest({ api: 'FindCoordinator', errorCode: 'COORDINATOR_NOT_AVAILABLE', times: 1_000 });
+    const line = `consume --zookeeper ${cluster.zookeeperConnect} -G g -t t -e --execute`;
+    expect(await zkconsumer(line)).toMatchObject({
+      code: 1,
+      stderr: withKeywords('COORDINATOR_NOT_AVAILABLE … (--offsets-storage) to zookeeper'),
+    });
+    expect(await zkconsumer(`${line} --offsets-storage zookeeper`)).toMatchObject({ code: 0, stdout: 'a\n' });
   });
 });
 
