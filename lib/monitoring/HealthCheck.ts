@@ -10,6 +10,9 @@ import type { Monitored } from './Monitored';
 import { failureSymptoms, fetchSymptoms, streamSymptoms } from './partitionSymptoms';
 import { PROBLEMS, type Health, type Symptom } from './problems';
 
+const JOIN_ADVICE =
+  'The coordinator may be waiting for a member that has gone without leaving, as in a crash, until its session.timeout.ms is over (45 s by default).';
+
 interface Sighting {
   readonly symptom: Symptom;
   readonly sinceMs: MonotonicMs;
@@ -135,6 +138,16 @@ export class HealthCheck {
     return thresholdMs + (waitsForDrain ? orderlyWaitMs(this.#rebalanceError, this.#context.config) : 0);
   }
 
+  /** Returns the code, and advice that names the likely cause if a rebalance at the coordinator is waiting without an error. */
+  #withJoinAdvice(code: Symptom['code']): Pick<Symptom, 'code' | 'advice'> {
+    const isWaiting = this.#isCoordinated && this.#isRebalancing && this.#rebalanceError === null;
+    return isWaiting ? { code, advice: `${JOIN_ADVICE} ${PROBLEMS[code].advice}` } : { code };
+  }
+
+  get #isCoordinated(): boolean {
+    return currentKind(this.#context.config, this.#source.membership()) === 'coordinator';
+  }
+
   *#symptoms(): Generator<Symptom> {
     const { config } = this.#context;
     const { consumption } = this.#source;
@@ -171,7 +184,7 @@ export class HealthCheck {
       case 'connecting': {
         const step = config['group.membership'] === 'none' ? 'started' : 'joined its group';
         yield {
-          code: 'NOT_RUNNING',
+          ...this.#withJoinAdvice('NOT_RUNNING'),
           ...withCause(`the connector has not ${step} yet`, this.#rebalanceError),
         };
         return;
@@ -190,8 +203,7 @@ export class HealthCheck {
         // again, because the member then tries to rejoin.
         const hasLeft = consumption.streams.areAllLeftOut;
         if (hasLeft && ![...consumption.streams].some(({ isWaiting }) => isWaiting)) break;
-        const server =
-          currentKind(config, membership) === 'coordinator' ? 'the group coordinator' : 'ZooKeeper';
+        const server = this.#isCoordinated ? 'the group coordinator' : 'ZooKeeper';
         yield {
           code: 'NO_SESSION',
           ...(hasLeft && { thresholdMs: PROBLEMS.NO_OWNER.thresholdMs }),
@@ -204,7 +216,7 @@ export class HealthCheck {
       }
       case 'rebalancing':
         yield {
-          code: 'NO_OWNER',
+          ...this.#withJoinAdvice('NO_OWNER'),
           subject: `own ${this.#rebalances}`,
           partitions: this.#assigned,
           cause: this.#rebalanceError,
@@ -214,7 +226,7 @@ export class HealthCheck {
       case 'running':
         if (this.#isRebalancing && consumption.isCooperative) {
           yield {
-            code: 'NO_OWNER',
+            ...this.#withJoinAdvice('NO_OWNER'),
             subject: `own ${this.#rebalances}`,
             cause: this.#rebalanceError,
             message:

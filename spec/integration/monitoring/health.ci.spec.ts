@@ -12,12 +12,15 @@ import {
 import { startCluster } from '../../support/cluster/startCluster';
 import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import { MigratingGroup } from '../../support/group/MigratingGroup';
+import { TestGroup } from '../../support/group/TestGroup';
+import { withKeywords } from '../../support/keywords';
 import { LocalMember } from '../../support/members/LocalMember';
 import { monitoredMember, SPLIT_ORDERS, type MonitoredMember } from '../../support/members/MonitoredMember';
 import { StandInResolver } from '../../support/names/StandInResolver';
 import { KafkaTap } from '../../support/proxy/KafkaTap';
 import { BUSY_MS, waitFor } from '../../support/waitFor';
 import { containing } from '../../support/zkconsumer';
+import { COOPERATIVE } from '../support/coordinatorOptions';
 
 const PAGE = readFileSync(path.join(__dirname, '../../../docs/reference/monitoring.md'), 'utf8');
 const KINDS = ['zookeeper', 'coordinator'] as const;
@@ -157,6 +160,42 @@ it.concurrent('reports nothing while a migration waits for slow work within its 
   expect(health).toEqual({ ok: true, problems: [], migrationPhase: 'switching' });
   expect(member.logged.warnings).not.toContainEqual(containing('still in the phase'));
 });
+
+it.concurrent.each([
+  ['range', {}],
+  ['cooperative-sticky', COOPERATIVE],
+])(
+  'names a crashed member as the likely cause of a slow join with %s, of which only the starting member warns',
+  async (_, strategy) => {
+    await using cluster = await startCluster({ kafka: '4' });
+    await using group = await TestGroup.on(cluster, {
+      membership: 'coordinator',
+      properties: { ...strategy, 'session.timeout.ms': 45_000, 'rebalance.drain.timeout.ms': 500 },
+    });
+    const running = await group.join();
+    const crashed = await group.join({ name: 'crashed' });
+    await group.settle();
+    cluster.network.blackHole({ client: 'crashed' });
+    const starting = group.prepare();
+    const started = starting.start();
+    try {
+      await group.until('the warning', () => starting.logged.warnings.length > 0);
+      expect(starting.connector.health().problems).toMatchObject([
+        { code: 'NOT_RUNNING', advice: withKeywords('crash … session.timeout.ms … createMessageStreams') },
+      ]);
+      expect((await reported(running, 'NO_OWNER')).advice).toEqual(
+        withKeywords('crash … session.timeout.ms … zkconsumer verify'),
+      );
+    } finally {
+      cluster.network.heal();
+      await Promise.all([crashed.connector.shutdown(), started]);
+    }
+    expect([starting.logged.warnings, running.logged.warnings]).toEqual([
+      [withKeywords('has waited 10 s … starting … crashed … session.timeout.ms')],
+      [],
+    ]);
+  },
+);
 
 it.concurrent.each(['stuck', 'stale'])('reports the partitions of another member that is %s', async (how) => {
   await using cluster = await startCluster(SPLIT_ORDERS);

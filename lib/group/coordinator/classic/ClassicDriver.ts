@@ -23,6 +23,7 @@ import { GroupSession } from './GroupSession';
 import { InheritedAssignment } from './InheritedAssignment';
 import { joinGroup, type JoinedGeneration } from './joinGroup';
 import { protocolsOf, reportIn } from './protocols';
+import { SlowJoinWarning } from './SlowJoinWarning';
 
 /**
  * The maximum number of JoinGroup/SyncGroup rounds in one rebalance attempt. If the group is still changing after that,
@@ -82,6 +83,7 @@ export class ClassicDriver extends CoordinatorDriver {
   readonly #reports: PartitionReports;
   readonly #inherited: InheritedAssignment;
   readonly #streamAssignor: StreamAssignor;
+  readonly #slowJoin: SlowJoinWarning;
   /** The current assignment, or null if this member has to join the next generation. */
   #assigned: Assigned | null = null;
   /**
@@ -114,6 +116,7 @@ export class ClassicDriver extends CoordinatorDriver {
     this.#hooks = hooks;
     this.isCooperative = isCooperative(config);
     this.#streamAssignor = new StreamAssignor(this.isCooperative);
+    this.#slowJoin = new SlowJoinWarning(this.context.logger);
     this.session = new GroupSession(this.context, {
       cluster,
       onRebalance: () => this.#rejoin('members-changed'),
@@ -343,6 +346,7 @@ export class ClassicDriver extends CoordinatorDriver {
     const goesOn = hasPartitions();
     const joining = joinGroup(this.session, {
       protocols: () => {
+        this.#slowJoin.requestSent();
         owned = this.parts.handover.unreleased;
         const report = this.#reports.report(topics);
         return protocolsOf(config, {
@@ -360,7 +364,7 @@ export class ClassicDriver extends CoordinatorDriver {
       resign: () => this.#leader.resign(),
       assign: (group) => this.#leader.assign(group),
       signal: goesOn ? this.#leaving.signal : signal,
-    });
+    }).finally(() => this.#slowJoin.joinEnded());
     this.#joinEnded = joining.catch(() => undefined);
     const {
       generationId,
@@ -384,6 +388,7 @@ export class ClassicDriver extends CoordinatorDriver {
       );
     }
     this.#reports.adopt([userData]);
+    this.#slowJoin.assigned();
     const joined = {
       generationId,
       memberId,
