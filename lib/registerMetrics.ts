@@ -16,9 +16,16 @@ type Figures = Readonly<Record<string, number>>;
 interface Source {
   readonly labels: Readonly<Record<string, string>>;
   readonly read: () => Figures;
+  readonly topicLags: () => ReadonlyMap<string, number>;
 }
 
-const HELP = { ...METRICS, 'health-problems': 'The number of problems that health() reports.' };
+/** This is not Java's name `records-lag`, because a program may have registered a gauge of its own under that name. */
+const TOPIC_LAG = 'topic-records-lag';
+const HELP = {
+  ...METRICS,
+  [TOPIC_LAG]: 'The unread messages in the owned partitions of a topic.',
+  'health-problems': 'The number of problems that health() reports.',
+};
 /**
  * A short-lived cache of each connector's metrics, cleared in the next microtask. A Prometheus scrape asks for each
  * metric separately. The cache ensures that all values in one scrape come from the same snapshot.
@@ -28,12 +35,13 @@ const readings = new Map<Source, Figures>();
 /**
  * The property key that identifies this package's metrics in a registry. `instanceof` would not recognize metrics that
  * another copy of the package has created, for example before a hot reload. Each copy adds its connectors directly to
- * the `sources` field of such a metric, so change this key if the shape of `sources` ever changes.
+ * the `sources` field of such a metric, so change this key if a metric ever needs a field of `Source` that an earlier
+ * copy with the same metric does not set.
  */
 const BRAND = Symbol.for('zookeeper-consumer-connector.ConnectorMetric');
 
 /**
- * A prom-client metric, such as the maximum lag. It reports one value for each connector that has been added to the
+ * A prom-client metric, such as the maximum lag. It reports the series of each connector that has been added to the
  * registry.
  */
 class ConnectorMetric {
@@ -60,16 +68,19 @@ class ConnectorMetric {
 
   get(): object {
     const { name, help, type, aggregator } = this;
-    const values = Array.from(this.sources.values(), (source) => ({
-      labels: { ...source.labels },
-      value: readingOf(source)[this.#key],
-    }));
+    const values = [...this.sources.values()].flatMap((source) => seriesOf(source, this.#key));
     return { name, help, type, aggregator, values };
   }
 
   reset(): void {
     // There is nothing to reset, because the connectors hold the values.
   }
+}
+
+function seriesOf(source: Source, key: string): object[] {
+  const { labels } = source;
+  if (key !== TOPIC_LAG) return [{ labels: { ...labels }, value: readingOf(source)[key] }];
+  return Array.from(source.topicLags(), ([topic, value]) => ({ labels: { ...labels, topic }, value }));
 }
 
 function readingOf(source: Source): Figures {
@@ -81,8 +92,8 @@ function readingOf(source: Source): Figures {
 
 /**
  * Adds the metrics of a connector to a prom-client registry, until the connector is shut down. The metrics are named
- * `kafka_consumer_records_lag_max` and so on, and have the labels `group` and `consumer_id`. Several connectors can
- * share a registry.
+ * `kafka_consumer_records_lag_max` and so on, and have the labels `group` and `consumer_id`.
+ * `kafka_consumer_topic_records_lag` also has the label `topic`. Several connectors can share a registry.
  *
  * @throws ConnectorError CONFIG_INVALID (wrong arguments)
  */
@@ -96,6 +107,8 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
   const source: Source = {
     labels: { group: groupId, consumer_id: consumerId },
     read: () => ({ ...connector.metrics(), 'health-problems': connector.health().problems.length }),
+    // A connector from an earlier copy of this package lacks the method, and must not fail the whole scrape.
+    topicLags: () => (hasMethod(connector, 'topicLags') ? connector.topicLags() : new Map()),
   };
   for (const [key, help] of Object.entries(HELP)) {
     const created = new ConnectorMetric(key, help);

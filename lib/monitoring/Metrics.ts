@@ -91,7 +91,7 @@ export class Metrics {
     this.sample();
     const { consumption, membership, workFailures } = this.#source;
     const { owned } = consumption.claimed;
-    const lags = owned.map(({ fetch, reader }) => distance(reader.deliveredOffset, fetch.readableEnd));
+    const lags = owned.map(lagOf);
     const chunks = Array.from(consumption.streams, ({ queue }) => queue.size);
     const [fetch, size, throttle] = [this.#fetchMs.read(), this.#fetchBytes.read(), this.#throttleMs.read()];
     const [commit, rebalance] = [this.#commitMs.read(), this.#rebalanceMs.read()];
@@ -135,6 +135,19 @@ export class Metrics {
       'records-queued': sumOf(owned.map(queuedIn)),
     };
   }
+
+  /** Returns the parts of `records-lag-sum`, for each topic in which this member owns partitions. */
+  topicLags(): Map<string, number> {
+    const lags = new Map<string, number>();
+    for (const partition of this.#source.consumption.claimed.owned)
+      lags.set(partition.topic, (lags.get(partition.topic) ?? 0) + lagOf(partition));
+    return lags;
+  }
+}
+
+/** How many messages of a partition have not been delivered yet. */
+function lagOf({ reader, fetch }: PartitionTopicInfo): number {
+  return distance(reader.deliveredOffset, fetch.readableEnd);
 }
 
 /** How many messages of a partition were fetched and are not processed yet. */

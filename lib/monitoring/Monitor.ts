@@ -53,6 +53,10 @@ export class Monitor {
     return this.#metrics.read();
   }
 
+  topicLags(): ReadonlyMap<string, number> {
+    return this.#metrics.topicLags();
+  }
+
   health(): Health {
     this.#wanted.add('health');
     return this.#health.read();

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
-import { Registry, type OpenMetricsContentType } from 'prom-client';
+import { Gauge, Registry, type OpenMetricsContentType } from 'prom-client';
 
 import { ExampleProcess } from '../../../examples/demo/ExampleProcess';
 import { registerMetrics, ZookeeperConsumerConnector, type KafkaStream } from '../../../lib';
@@ -172,6 +172,42 @@ describe('registerMetrics', () => {
     expect(await consumed()).toEqual([other]);
   });
 
+  it('serves the lag of each topic that the member reads, beside a gauge with the name that Java uses', async () => {
+    await using cluster = await startCluster({ topics: { orders: 2, carts: 1 } });
+    cluster.produce('orders', [...messages(4, 0), ...messages(3, 1)]);
+    cluster.produce('carts', messages(2, 0));
+    await using connector = new ZookeeperConsumerConnector(
+      { 'zookeeper.connect': cluster.zookeeperConnect, 'group.id': 'g', 'consumer.id': 'a' },
+      { logger: null },
+    );
+    const registry = new Registry();
+    registry.registerMetric(new Gauge({ name: 'kafka_consumer_records_lag', help: 'Own.', registers: [] }));
+    registerMetrics(connector, registry);
+    const lags = async (): Promise<unknown> =>
+      (await registry.metrics()).match(/^kafka_consumer_topic_records_lag.*/gm)?.sort() ?? [];
+    const series = (topic: string, lag: number): string =>
+      `kafka_consumer_topic_records_lag{group="g",consumer_id="g_a",topic="${topic}"} ${lag}`;
+    const untilLag = (sum: number): Promise<unknown> =>
+      waitFor(() => connector.metrics()['records-lag-sum'] === sum, { description: `a lag of ${sum}` });
+
+    const streams = await connector.createMessageStreams({ orders: 1, carts: 1 });
+    await untilLag(9);
+    expect(await lags()).toEqual([series('carts', 2), series('orders', 7)]);
+    await streams.get('carts')?.[0]?.forEach(() => undefined, { until: 'end' });
+    expect(await lags()).toEqual([series('carts', 0), series('orders', 7)]);
+    await connector.removeMessageStreams(['carts']);
+    await untilLag(7);
+    expect(await lags()).toEqual([series('orders', 7)]);
+    await connector.shutdown();
+    expect(await lags()).toEqual([]);
+  });
+
+  it('serves the other metrics of a connector from a release without the lag of each topic', async () => {
+    const registry = new Registry();
+    registerMetrics(Object.assign(idle('g'), { topicLags: undefined }), registry);
+    expect(await registry.metrics()).toContain('kafka_consumer_records_lag_sum{group="g"');
+  });
+
   it('works with OpenMetrics and default labels', async () => {
     const registry = new Registry<OpenMetricsContentType>();
     registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
@@ -194,6 +230,7 @@ describe('registerMetrics', () => {
     const names =
       JSON.stringify(JSON.parse(read('examples/grafana-dashboard.json'))).match(/kafka_consumer_\w+/g) ?? [];
     expect(names.length).toBeGreaterThan(10);
+    expect(names).toContain('kafka_consumer_topic_records_lag');
     expect(names.filter((name) => registry.getSingleMetric(name) === undefined)).toEqual([]);
   });
 });
