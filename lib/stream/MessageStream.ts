@@ -83,6 +83,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
    */
   #inProgress: PartitionTopicInfo | null = null;
   #inProgressOffset = 0;
+  /** If the last loop was left at that message or batch, the offset of its first message. */
+  #leftOffset = 0;
   /** True if drains no longer wait for that message or batch (see `giveUpMessage`). */
   #isGivenUp = false;
   /** Called when the running loop has processed that message or batch (see `whenProcessed`). */
@@ -203,11 +205,12 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   enter(loop: Loop<K, V>): void {
     if (this.#loop !== null)
       throw streamBusy(this.threadId, 'already has a loop; end it (break, return) before starting another');
-    if (this.#inProgress !== null) this.#leftMessages.repeat(this.#inProgress);
+    if (this.#inProgress !== null) this.#leftMessages.repeat(this.#inProgress, this.#leftOffset);
     this.#loop = loop;
   }
 
   leave(): void {
+    this.#leftOffset = this.#loop?.batchStart ?? this.#inProgressOffset;
     this.#loop = null;
     this.#onProcessed = null;
     this.#leftMs = performance.now();

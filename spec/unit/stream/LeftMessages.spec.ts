@@ -1,10 +1,13 @@
+import { setImmediate as turn } from 'node:timers/promises';
+
 import type { KafkaStream, LoopOptions, Message } from '../../../lib/common/types';
 import { LogHistory } from '../../../lib/stream/partition/LogHistory';
 import { brokerWith } from '../fetch/support/consumption';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
 import { clusterOf } from '../fetch/support/parts';
+import { messageSet } from '../kafka/support/encodeMessageSet';
 import { feedCorrupt, read, readAndFinish } from './support/messageStreams';
-import { feed } from './support/parts';
+import { feed, feedRecords } from './support/parts';
 import { recordingParts } from './support/recordingParts';
 
 type Loop = (stream: KafkaStream, see: (message: Message) => void) => Promise<void>;
@@ -176,6 +179,33 @@ describe('a program that takes one message per loop', () => {
     };
     expect([await take(), await take(), await take()]).toMatchObject([5, 5, { code: 'LOOP_LEFT_TWICE' }]);
   });
+
+  it.each([
+    ['messages', 1],
+    ['batches', 3],
+  ] as const)(
+    'over %s is counted by the offset of the message, not of a marker before it',
+    async (items, last) => {
+      const { stream, a, warnings } = recordingParts();
+      const take = async (): Promise<unknown> => {
+        const loop = stream[items]();
+        const taking = loop.next().catch((error: unknown) => error);
+        // A marker is passed before the delivery only if a fetch ends with it, so the position differs from loop to loop.
+        if (warnings.length > 0) feedRecords(a, messageSet([]), 1);
+        await turn();
+        feedRecords(a, messageSet([1, 2, 3].slice(0, last).map((offset) => ({ offset }))), last + 1);
+        const result = await taking;
+        await loop.return?.();
+        return result;
+      };
+      expect([await take(), await take(), await take()]).toMatchObject([
+        { done: false },
+        { done: false },
+        { code: 'LOOP_LEFT_TWICE', context: { offset: 1 } },
+      ]);
+      expect(warnings).toEqual([expect.stringContaining('was left at offset 1 of orders/0')]);
+    },
+  );
 
   it('gets the error even if two partitions take turns', async () => {
     const { stream, a, b } = recordingParts();
