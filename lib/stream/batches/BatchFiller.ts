@@ -1,4 +1,5 @@
 import type { MonotonicMs } from '../../common/delay';
+import { keyOf } from '../../common/partitionNames';
 import type { BatchOptions, Message } from '../../common/types';
 import type { Alarm } from '../Alarm';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
@@ -25,6 +26,11 @@ export class BatchFiller {
   readonly #maxWaitMs: number;
   readonly #alarm: Alarm;
   readonly #waits = new Map<PartitionTopicInfo, Wait>();
+  /**
+   * By partition key, the last wait whose batch was discarded. It goes on if the same message comes first again, or
+   * frequent rebalances would keep that message from ever being delivered.
+   */
+  readonly #discarded = new Map<string, { readonly offset: number; readonly endsMs: MonotonicMs }>();
   #bytes = 0;
 
   constructor({ minMessages = 1, maxWaitMs = DEFAULT_MAX_WAIT_MS }: BatchOptions, alarm: Alarm) {
@@ -47,9 +53,8 @@ export class BatchFiller {
     const { first, count, bytes } = partition.reader.buffered;
     if (first === undefined || count >= this.#minMessages) return false;
     const nowMs = performance.now();
-    if (this.#waits.get(partition)?.first !== first) this.forget(partition);
-    const wait = this.#waits.get(partition) ?? { first, endsMs: nowMs + this.#maxWaitMs, bytes: 0 };
-    this.#waits.set(partition, wait);
+    this.#pruneOne(partition);
+    const wait = this.#waits.get(partition) ?? this.#startWait(partition, first, nowMs);
     this.#bytes += bytes - wait.bytes;
     wait.bytes = bytes;
     const { batchBytes } = partition.queue.budget;
@@ -60,16 +65,37 @@ export class BatchFiller {
     return true;
   }
 
-  /** Stops tracking the partition's waiting batch. */
-  forget(partition: PartitionTopicInfo): void {
-    this.#bytes -= this.#waits.get(partition)?.bytes ?? 0;
-    this.#waits.delete(partition);
+  /** Called before the loop takes what the partition's buffer has. That ends its wait, unless the buffer is empty. */
+  endWait(partition: PartitionTopicInfo): void {
+    this.#pruneOne(partition);
+    if (partition.reader.buffered.first === undefined) return;
+    this.#forget(partition);
+    this.#discarded.delete(keyOf(partition));
   }
 
   /** Stops tracking the batches that a seek or rebalance has discarded. */
   prune(): void {
-    for (const [partition, { first }] of this.#waits)
-      if (partition.reader.buffered.first !== first) this.forget(partition);
+    for (const partition of this.#waits.keys()) this.#pruneOne(partition);
+  }
+
+  #pruneOne(partition: PartitionTopicInfo): void {
+    const wait = this.#waits.get(partition);
+    if (wait === undefined || wait.first === partition.reader.buffered.first) return;
+    this.#forget(partition);
+    this.#discarded.set(keyOf(partition), { offset: wait.first.offset, endsMs: wait.endsMs });
+  }
+
+  #forget(partition: PartitionTopicInfo): void {
+    this.#bytes -= this.#waits.get(partition)?.bytes ?? 0;
+    this.#waits.delete(partition);
+  }
+
+  #startWait(partition: PartitionTopicInfo, first: Message, nowMs: MonotonicMs): Wait {
+    const last = this.#discarded.get(keyOf(partition));
+    const endsMs = last?.offset === first.offset ? last.endsMs : nowMs + this.#maxWaitMs;
+    const wait = { first, endsMs, bytes: 0 };
+    this.#waits.set(partition, wait);
+    return wait;
   }
 
   /**

@@ -132,6 +132,31 @@ describe.each(Object.entries(LOOPS))('%s with minMessages', (_, run) => {
     expect([await after(), a.reader.processedOffset, warnings, jest.getTimerCount()]).toEqual([[], 2, [], 0]);
   });
 
+  it('goes on with its wait after a rebalance, and starts a new one for the next batch', async () => {
+    const parts = start();
+    const { a, after } = parts;
+    for (let rebalances = 0; rebalances < 2; rebalances += 1) {
+      feed(a, 1);
+      expect(await after(200)).toEqual([]);
+      await rebalance(parts);
+    }
+    feed(a, 1);
+    expect([await after(99), await after(1)]).toEqual([[], ['0@0']]);
+    feed(a, 1);
+    expect([await after(499), await after(1)]).toEqual([[], ['0@1']]);
+  });
+
+  it('waits anew if a batch begins with another message after a rebalance', async () => {
+    const parts = start();
+    const { a, after } = parts;
+    feed(a, 1);
+    await after(400);
+    await rebalance(parts);
+    a.seek(10);
+    feed(a, 1);
+    expect([await after(499), await after(1)]).toEqual([[], ['0@10']]);
+  });
+
   it('leaves buffered messages to the next loop when it ends', async () => {
     const stop = new AbortController();
     const { stream, a, after, loop } = start({ signal: stop.signal });
