@@ -9,6 +9,8 @@ export interface DestinationListener {
   /** Called if the stream fails, or closes without having finished. */
   readonly onFailure: () => void;
   readonly onUnpipe: (destination: Destination) => void;
+  /** Called when the stream is unpiped and has no running write, not even an abandoned one. */
+  readonly onGone: (destination: Destination) => void;
 }
 
 interface DestinationOptions {
@@ -28,6 +30,8 @@ export class Destination {
   readonly #callsBack: boolean;
   #isPiped = true;
   #pendingWrites = 0;
+  /** Unlike `#pendingWrites`, this includes the writes that were abandoned. */
+  #runningWrites = 0;
 
   constructor(
     source: Readable,
@@ -59,6 +63,7 @@ export class Destination {
   readonly #write = (message: unknown): void => {
     const stream = this.stream as Writable;
     this.#pendingWrites += 1;
+    this.#runningWrites += 1;
     this.#listener.onWriteStarted();
     if (this.#callsBack) {
       try {
@@ -73,10 +78,13 @@ export class Destination {
 
   readonly #written = (error?: Error | null): void => {
     if (error) this.#fail();
-    else if (this.#pendingWrites > 0) this.#endWrites(1);
+    if (this.#runningWrites === 0) return;
+    this.#runningWrites -= 1;
+    this.#endWrites(Math.min(1, this.#pendingWrites));
   };
 
   readonly #fail = (): void => {
+    this.#runningWrites = 0;
     this.#listener.onFailure();
     this.unpipe();
     this.#endWrites(this.#pendingWrites);
@@ -89,8 +97,10 @@ export class Destination {
 
   #endWrites(count: number): void {
     this.#pendingWrites -= count;
-    if (!this.#isPiped && this.#pendingWrites === 0)
+    if (!this.#isPiped && this.#runningWrites === 0) {
       this.stream.off(errorMonitor, this.#fail).off('close', this.#fail);
+      this.#listener.onGone(this);
+    }
     if (count > 0) this.#listener.onWritesEnded(count);
   }
 }

@@ -74,6 +74,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   readonly interrupted = new InterruptedWork(() => this.queue.lineUpAll());
 
   #loop: Loop<K, V> | null = null;
+  /** The result of `toReadable` for each loop that it has created. */
+  readonly #readables = new WeakMap<Loop<K, V>, MessageReadable>();
   /** The time at which the last loop ended. Before the first loop, the time at which the stream was created. */
   #leftMs: MonotonicMs = performance.now();
   #pollCount = 0;
@@ -138,8 +140,10 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   toReadable(options: { signal?: AbortSignal | undefined } = {}): Readable {
     assertLoopOptions('toReadable', options);
-    const { signal } = options;
-    return new MessageReadable(this.messages(signal === undefined ? {} : { signal }), this.settings);
+    const loop = new PullLoop<K, V, Message<K, V>>(this, 'messages', options);
+    const readable = new MessageReadable(loop, this.settings, () => this.checkDrain());
+    this.#readables.set(loop, readable);
+    return readable;
   }
 
   async forEach(work: Work<Message<K, V>>, options: ForEachOptions<Message<K, V>> = {}): Promise<void> {
@@ -306,7 +310,8 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   /** The message that is `inProgress`, if a drain must wait for it. */
   get awaitedMessage(): typeof this.inProgress {
-    return this.#isGivenUp ? null : this.inProgress;
+    const isDeserted = this.#loop !== null && this.#readables.get(this.#loop)?.isDeserted === true;
+    return this.#isGivenUp || isDeserted ? null : this.inProgress;
   }
 
   /** Lets later drains go ahead without the message that is `inProgress`. */
