@@ -8,6 +8,7 @@ import { clusterOf } from '../fetch/support/parts';
 import { ScriptedBroker } from '../fetch/support/ScriptedBroker';
 import { SkippingClock } from '../fetch/support/SkippingClock';
 import { isPending } from '../stream/support/parts';
+import { WindowSink } from '../stream/support/WindowSink';
 
 // The embedded brokers have no transactions. spec/real/transactions.spec.ts checks both warnings on real ones.
 
@@ -68,6 +69,17 @@ describe('an open transaction', () => {
     );
     expect([0, 30_000].map(sample)).toEqual([[HELD_UP], [HELD_UP, HELD_UP]]);
     expect(reader.seen).toEqual(['0@0', '0@3']);
+  });
+
+  it('causes a warning while a window is open', async () => {
+    using clock = new SkippingClock();
+    await using broker = await brokerInTransaction();
+    await using member = new MemberUnderTest(clusterOf([broker]));
+    const sink = new WindowSink(member.stream);
+    await member.claim([0]);
+    await until('the next wait of the window', () => sink.calls.length === 1 && member.stream.isWaiting);
+    expect([0, 30_000].map(samplerOf(member, clock))).toEqual([[], [HELD_UP]]);
+    sink.last.finish();
   });
 
   it('causes no warning with read_uncommitted', async () => {

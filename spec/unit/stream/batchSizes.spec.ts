@@ -4,6 +4,7 @@ import { silentLogger } from '../../../lib/common/logger';
 import type { BatchOptions, KafkaStream, MessageBatch } from '../../../lib/common/types';
 import { BatchLimits } from '../../../lib/stream/batches/BatchLimits';
 import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { forEachWindow } from '../../../lib/stream/window/forEachWindow';
 import { parts } from './support/messageStreams';
 import { feed } from './support/parts';
 import { rebalance } from './support/recordingParts';
@@ -190,4 +191,24 @@ it('a loop that marks its messages is not told that its slow batches are repeate
   await passUntil(loop);
   expect(warn.mock.calls).toEqual([[expect.stringMatching(/Other partitions.*Set maxMessages to 80$/)]]);
   expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('repeat'));
+});
+
+it.each<[string, (size: number) => ReturnType<Work>, RegExp]>([
+  ['takes too long', (size) => sleep(10 * size), /Set max.poll.records to 80$/],
+  ['blocks', (size) => block(10 * size), /move it to a worker thread$/],
+])('a window whose reader %s gets advice that it can follow', async (_, work, advice) => {
+  const { stream, a } = parts({ batchLimits: limitsOf() });
+  feed(a, 1_500);
+  const loop = forEachWindow(
+    stream,
+    async (window) => {
+      for await (const { messages, nextOffset } of window) {
+        if (nextOffset > 32) await work(messages.length);
+        if (nextOffset === 1_500) stream.close();
+      }
+    },
+    { periodMs: 3_600_000 },
+  );
+  await passUntil(loop);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(advice)]]);
 });

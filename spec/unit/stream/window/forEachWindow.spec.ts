@@ -1,0 +1,337 @@
+import { Readable, Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+
+import { from, lastValueFrom, map, take } from 'rxjs';
+
+import { decoders, forEachWindow, type MessageBatch, type MessageWindow } from '../../../../lib';
+import { LogHistory } from '../../../../lib/stream/partition/LogHistory';
+import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { messageSet } from '../../kafka/support/encodeMessageSet';
+import { feedCorrupt } from '../support/messageStreams';
+import { feed, feedRecords, halt, isPending, restart, startStream, VALID_LEASE } from '../support/parts';
+import { recordingParts } from '../support/recordingParts';
+import { pass, passUntil, sleep, useStoppedClock } from '../support/stoppedClock';
+import { WindowSink } from '../support/WindowSink';
+
+const DISK_FULL = new Error('the disk is full');
+const MINUTE = { periodMs: 60_000 };
+
+useStoppedClock();
+beforeEach(() => jest.setSystemTime(new Date('2026-01-01T10:00:20Z')));
+
+/** A stream with automatic commits, and two partitions. */
+function setUp(settings: Parameters<typeof recordingParts>[0] = {}) {
+  const commits: (number | null)[][] = [];
+  const processed = () => [parts.a, parts.b].map(({ reader }) => reader.processedOffset);
+  const parts = recordingParts({
+    commitsAutomatically: true,
+    onWindowProcessed: () => commits.push(processed()),
+    commit: () => Promise.resolve(),
+    ...settings,
+  });
+  /** Makes loops with `until` find these end offsets. */
+  const endAt = (...ends: number[]): void =>
+    startStream(parts.stream, VALID_LEASE, {
+      lookUpOffsets: (partitions, { onOffset }) => {
+        for (const one of partitions) onOffset(one, ends[one.partition] ?? 0, 0);
+        return Promise.resolve();
+      },
+    });
+  return { ...parts, processed, commits, endAt };
+}
+
+/** An open window with two messages of partition 0, and one of partition 1. */
+async function opened(options = {}, settings: Parameters<typeof setUp>[0] = {}) {
+  const parts = setUp(settings);
+  const sink = new WindowSink(parts.stream, { ...MINUTE, ...options });
+  feed(parts.a, 2);
+  feed(parts.b, 1);
+  await pass();
+  expect(sink.seen).toEqual([['0@0', '0@1', '1@0']]);
+  return { ...parts, sink };
+}
+
+describe('a window', () => {
+  it('begins with its first message, ends on the clock, and is processed only when its call resolves', async () => {
+    const { stream, a, b, processed, commits } = setUp();
+    const sink = new WindowSink(stream, MINUTE);
+    await pass(60_000);
+    expect(sink.calls).toEqual([]);
+    feed(a, 2);
+    await pass(39_999);
+    feed(b, 1);
+    await pass();
+    expect(sink.last).toMatchObject({ seen: ['0@0', '0@1', '1@0'], isRead: false });
+    expect(sink.last.window.periodStart).toEqual(new Date('2026-01-01T10:01:00Z'));
+    await pass(1);
+    feed(a, 1);
+    await pass();
+    expect([sink.calls.length, sink.last.isRead, processed(), commits]).toEqual([1, true, [0, 0], []]);
+    sink.last.finish();
+    await pass();
+    expect([sink.last.seen, processed(), commits]).toEqual([['0@2'], [2, 1], [[2, 1]]]);
+  });
+
+  it('ends on the clock during a pause', async () => {
+    const { stream, sink } = await opened();
+    stream.pause();
+    await pass(40_000);
+    expect(sink.last.isRead).toBe(true);
+  });
+
+  it('does not end before its period if the timer is ahead of the clock', async () => {
+    const { sink } = await opened();
+    jest.setSystemTime(Date.now() - 5);
+    await pass(40_004);
+    expect(sink.last.isRead).toBe(false);
+    await pass(1);
+    expect(sink.last.isRead).toBe(true);
+  });
+
+  it('without periodMs starts when it began, and passes a marker at the end only when it is processed', async () => {
+    const { stream, a, processed, endAt } = setUp();
+    endAt(3, 0);
+    const sink = new WindowSink(stream, { until: 'end' });
+    await pass(1_234);
+    feedRecords(a, messageSet([{ offset: 0 }, { offset: 1 }]), 3);
+    await pass();
+    expect([sink.seen, sink.last.isRead, processed()]).toEqual([[['0@0', '0@1']], true, [0, 0]]);
+    expect(sink.last.window.periodStart).toEqual(new Date('2026-01-01T10:00:21.234Z'));
+    sink.last.finish();
+    expect([await sink.outcome, processed()]).toEqual(['ended', [3, 0]]);
+  });
+
+  it('comes again in a new loop if its call rejects', async () => {
+    const { stream, sink, a, b, processed, commits } = await opened();
+    sink.last.window.end();
+    sink.last.finish(DISK_FULL);
+    expect([await sink.outcome, processed(), commits]).toEqual([DISK_FULL, [0, 0], []]);
+    expect([a.fetch.offset, b.fetch.offset, stream.hasLoop, jest.getTimerCount()]).toEqual([0, 0, false, 0]);
+  });
+
+  it("is finished before the loop's signal ends the loop", async () => {
+    const stop = new AbortController();
+    const { sink, processed } = await opened({ signal: stop.signal });
+    stop.abort();
+    expect([await isPending(sink.outcome), sink.last.isRead, sink.last.signal.aborted]).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    sink.last.finish();
+    expect([await sink.outcome, processed(), jest.getTimerCount()]).toEqual(['ended', [2, 1], 0]);
+  });
+
+  it('is finished before consumer.timeout.ms ends the loop', async () => {
+    const { sink, processed } = await opened({}, { timeoutMs: 500 });
+    await pass(500);
+    expect(sink.last.isRead).toBe(true);
+    sink.last.finish();
+    expect([await sink.outcome, processed()]).toMatchObject([{ code: 'CONSUMER_TIMEOUT' }, [2, 1]]);
+  });
+
+  it("is finished before a partition's error, which is thrown before a backlog can open the next one", async () => {
+    const { sink, a, b, processed, commits, failures } = await opened();
+    feedCorrupt(b);
+    await pass();
+    feed(a, 5);
+    await pass();
+    expect([sink.last.isRead, failures]).toEqual([true, []]);
+    sink.last.finish();
+    expect(await sink.outcome).toMatchObject({ code: 'MESSAGE_CORRUPT', context: { partition: 1 } });
+    expect([sink.calls.length, processed(), commits]).toEqual([1, [2, 1], [[2, 1]]]);
+  });
+
+  it.each([
+    { error: undefined, afterwards: [10, 1] },
+    { error: DISK_FULL, afterwards: [0, 0] },
+  ])('is finished before an offset reset moves the position: %j', async ({ error, afterwards }) => {
+    const { sink, a, processed } = await opened();
+    a.reset(10, new LogHistory(null));
+    await pass();
+    expect([sink.last.isRead, processed()]).toEqual([true, [0, 0]]);
+    sink.last.finish(error);
+    await pass();
+    expect(processed()).toEqual(afterwards);
+  });
+
+  it('counts as idle while it is open, and as work while it is being finished', async () => {
+    const { stream, sink, a } = await opened();
+    expect([stream.activityOf(a), stream.isWaiting, a.reader.isEmpty]).toEqual(['idle', true, true]);
+    await pass(40_000);
+    expect([sink.last.isRead, stream.activityOf(a), stream.isWaiting]).toEqual([true, 'exclusive', false]);
+  });
+
+  it('is part of stream.commitOffsets() only once it has been read to its end', async () => {
+    const { stream, sink, processed } = await opened();
+    await stream.commitOffsets();
+    expect(processed()).toEqual([0, 0]);
+    sink.last.window.end();
+    await pass();
+    await stream.commitOffsets();
+    expect(processed()).toEqual([2, 1]);
+  });
+});
+
+describe('a rebalance', () => {
+  it('ends the window, and waits for its call', async () => {
+    const { stream, sink, processed } = await opened();
+    halt(stream);
+    const drained = stream.drained(ALL);
+    expect([await isPending(drained), sink.last.isRead]).toEqual([true, true]);
+    sink.last.finish();
+    await drained;
+    expect(processed()).toEqual([2, 1]);
+  });
+
+  it('of a partition without messages in the window leaves it open', async () => {
+    const { stream, a, b } = setUp();
+    const sink = new WindowSink(stream, MINUTE);
+    feed(a, 1);
+    await pass();
+    b.enter('draining');
+    stream.stop();
+    await stream.drained((one) => one === b);
+    await pass();
+    expect(sink.last).toMatchObject({ seen: ['0@0'], isRead: false });
+  });
+
+  it.each([undefined, DISK_FULL])(
+    'that stops waiting ignores the result %s, and repeats the window',
+    async (error) => {
+      const { stream, sink, a, b, processed, commits, warnings } = await opened();
+      const partitions = halt(stream);
+      stream.interrupt(ALL, 'the time is up');
+      stream.interrupt(ALL, 'the time is up again');
+      restart(stream, partitions);
+      await pass();
+      expect(sink.last.signal.reason).toMatchObject({ code: 'NOT_OWNED' });
+      await stream.commitOffsets();
+      sink.last.finish(error);
+      await pass();
+      feed(a, 1);
+      feed(b, 1);
+      await pass();
+      expect([sink.seen.at(1), processed(), commits]).toEqual([['0@0', '1@0'], [0, 0], []]);
+      expect(warnings).toEqual([
+        expect.stringMatching(/window.*orders\/0, orders\/1.*repeated: the time is up$/),
+      ]);
+    },
+  );
+
+  it('repeats a partition that stays, and lets no message that was being decoded overtake it', async () => {
+    const valueDecoder = decoders.awaited((bytes) => sleep(10).then(() => bytes));
+    const { stream, a, b } = setUp({ valueDecoder });
+    const sink = new WindowSink(stream, MINUTE);
+    for (const partition of [a, b]) {
+      feed(partition, 1);
+      await pass(10);
+    }
+    feed(a, 1);
+    await pass();
+    b.enter('lost');
+    stream.stop();
+    stream.interrupt((one) => one === b, 'the partition was lost');
+    await pass(10);
+    sink.last.finish();
+    await pass(10);
+    feed(a, 1);
+    await pass(10);
+    expect(sink.seen).toEqual([['0@0', '1@0'], ['0@0']]);
+  });
+});
+
+describe('the reader of a window', () => {
+  type Read = (window: MessageWindow, see: (batch: MessageBatch) => void) => unknown;
+  const sinkOf = (see: (batch: MessageBatch) => void, errors: { write?: Error; final?: Error } = {}) =>
+    new Writable({
+      objectMode: true,
+      write(batch: MessageBatch, _, done) {
+        see(batch);
+        done(errors.write);
+      },
+      final: (done) => done(errors.final),
+    });
+
+  async function outcomeOf(read: Read) {
+    const { stream, a, b, processed, endAt } = setUp();
+    endAt(2, 1);
+    feed(a, 2);
+    feed(b, 1);
+    let count = 0;
+    const see = ({ messages }: MessageBatch): void => void (count += messages.length);
+    const loop = forEachWindow(stream, (window) => read(window, see), { until: 'end' });
+    const error: unknown = await passUntil(loop.catch((one: unknown) => one));
+    return { error, count, processed: processed() };
+  }
+
+  it.each<[string, Read]>([
+    ['a pipeline', (window, see) => pipeline(window, sinkOf(see))],
+    ['Readable.from', (window, see) => pipeline(Readable.from(window), sinkOf(see))],
+    ['RxJS', (window, see) => lastValueFrom(from(window).pipe(map(see)))],
+    [
+      'a loop that calls end() after each batch',
+      async (window, see) => {
+        for await (const batch of window) {
+          see(batch);
+          window.end();
+        }
+      },
+    ],
+  ])('may be %s', async (_, read) => {
+    expect(await outcomeOf(read)).toEqual({ error: undefined, count: 3, processed: [2, 1] });
+  });
+
+  it.each<[string, Read]>([
+    ['is missing', () => undefined],
+    [
+      'breaks',
+      async (window) => {
+        for await (const _ of window) break;
+      },
+    ],
+    ['is not awaited', (window, see) => void pipeline(window, sinkOf(see)).catch(() => undefined)],
+    [
+      'fails unnoticed',
+      (window, see) => pipeline(window, sinkOf(see, { write: DISK_FULL })).catch(() => undefined),
+    ],
+    [
+      'is retried',
+      (window, see) =>
+        pipeline(window, sinkOf(see, { final: DISK_FULL })).catch(() => pipeline(window, sinkOf(see))),
+    ],
+    ['takes only the first batch', (window) => lastValueFrom(from(window).pipe(take(1)))],
+  ])('leaves it unprocessed if it %s', async (_, read) => {
+    expect(await outcomeOf(read)).toMatchObject({ error: { code: 'WINDOW_UNFINISHED' }, processed: [0, 0] });
+  });
+});
+
+describe('forEachWindow refuses', () => {
+  const work = (): undefined => undefined;
+
+  it.each<[string, (stream: unknown) => unknown[], RegExp]>([
+    ['a missing stream', () => [undefined, work, MINUTE], /takes a stream .* not undefined/],
+    ['a list of streams', (stream) => [[stream], work, MINUTE], /call it for each stream/],
+    ['options in place of the function', (stream) => [stream, MINUTE], /a function as its second argument/],
+    ['a generator function', (stream) => [stream, async function* () {}, MINUTE], /plain or async function/],
+    ['missing options', (stream) => [stream, work], /periodMs.* or until/],
+    ['options without an end', (stream) => [stream, work, {}], /periodMs.* or until/],
+    ['a period of 0', (stream) => [stream, work, { periodMs: 0 }], /periodMs must be a whole number from 1/],
+    ['a period as text', (stream) => [stream, work, { periodMs: '1h' }], /periodMs must be/],
+    ['an option of batches', (stream) => [stream, work, { ...MINUTE, maxMessages: 5 }], /maxMessages/],
+  ])('%s', async (_, argumentsFor, message) => {
+    const call = forEachWindow as (...given: unknown[]) => Promise<void>;
+    await expect(call(...argumentsFor(setUp().stream))).rejects.toMatchObject({
+      code: 'CONFIG_INVALID',
+      message: expect.stringMatching(message) as string,
+    });
+  });
+
+  it('a stream that has a loop, and leaves that loop alone', async () => {
+    const { stream, sink, a } = await opened();
+    await expect(forEachWindow(stream, work, MINUTE)).rejects.toMatchObject({ code: 'STREAM_BUSY' });
+    feed(a, 1);
+    await pass();
+    expect(sink.seen).toEqual([['0@0', '0@1', '1@0', '0@2']]);
+  });
+});
