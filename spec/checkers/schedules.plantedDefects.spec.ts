@@ -8,7 +8,7 @@ import type { Result } from '../tools/schedules/play/serveSeeds';
 const SEARCHED_SEEDS = 60;
 
 /** Each takes a process and seconds of processor time, so only a release plants them all. */
-const PLANTED = isFull() ? DEFECTS : DEFECTS.slice(0, 3);
+const PLANTED = isFull() ? DEFECTS : DEFECTS.slice(0, 6);
 
 it.each(PLANTED)('the schedules of CI find the defect "$name"', async (defect) => {
   const isFound = ({ violations }: Result): boolean => violations.some(({ rule }) => rule === defect.rule);

@@ -184,6 +184,6 @@ function isJustBeforeBody(call: CommitEntry, item: LoopItem, last: LoopItem | un
   );
 }
 
-function isCommitEntry(call: EntryOf<'call'>): call is CommitEntry {
+export function isCommitEntry(call: EntryOf<'call'>): call is CommitEntry {
   return call.request.kind === 'commit';
 }

@@ -69,6 +69,8 @@ export interface PartitionHistory {
   readonly name: string;
   readonly ownerships: Ownership[];
   readonly deliveries: Delivery[];
+  /** The deliveries of the windows that have failed or were interrupted. Their messages must be delivered again. */
+  readonly discarded: Delivery[];
   readonly commits: Commit[];
   readonly seeks: Seek[];
   readonly skips: Skip[];
@@ -83,6 +85,11 @@ export function lastOwnership(
   byMs: number,
 ): Ownership | undefined {
   return ownerships.findLast((one) => one.member === member && one.fromMs <= byMs);
+}
+
+/** All deliveries in chronological order, including the discarded ones. */
+export function allDeliveries({ deliveries, discarded }: PartitionHistory): readonly Delivery[] {
+  return discarded.length === 0 ? deliveries : [...deliveries, ...discarded].sort((a, b) => a.atMs - b.atMs);
 }
 
 /** When this owner stopped delivering: at the start of its release, or when it lost the partition. */

@@ -28,6 +28,8 @@ export type Rule =
   | 'retries are counted'
   | 'concurrency holds'
   | 'until holds'
+  | 'windows end in time'
+  | 'windows are all or nothing'
   | 'nothing is skipped'
   | 'nothing is replayed'
   | 'calls succeed'

@@ -1,6 +1,7 @@
 import type { EntryOf, History, Period } from './History';
 import { lateCommitsOf } from './lateCommits';
 import { isDeclaredDone, loopItemsOf } from './LoopItem';
+import { partitionsOf, rangeOf, windowsOf } from './Window';
 
 /** A seek or commit that lasts longer than this counts as slow. On a fast network, its requests take far less time. */
 export const CALL_LIMIT_MS = 350;
@@ -68,7 +69,8 @@ function findCalls(history: History): Call[] {
 
 /**
  * For each commit without arguments, returns the partitions in which it must stop before an unfinished message, with
- * that message's offset. Only `stream.commitOffsets()` covers such a message, and only while it is in progress.
+ * that message's offset. Only `stream.commitOffsets()` covers such a message, and only while it is in progress. It covers a
+ * window once that has been read to its end.
  */
 function positionsBeforeUnfinished(history: History): Map<EntryOf<'call'>, Record<string, number>> {
   const lowered = new Map<EntryOf<'call'>, Record<string, number>>();
@@ -77,6 +79,16 @@ function positionsBeforeUnfinished(history: History): Map<EntryOf<'call'>, Recor
       if (isDeclaredDone(commitsDuring.slice(0, index + 1))) break;
       if (call.request.form !== 'listed' && call.request.positions[partition] === to)
         lowered.set(call, { ...lowered.get(call), [partition]: from });
+    }
+  }
+  for (const window of windowsOf(history)) {
+    for (const call of window.commitsDuring) {
+      for (const partition of partitionsOf(window)) {
+        const range = rangeOf(window, partition, call.atMs);
+        const position = call.request.positions[partition] ?? -1;
+        if (range !== undefined && position > range.from && position <= range.to)
+          lowered.set(call, { ...lowered.get(call), [partition]: range.from });
+      }
     }
   }
   return lowered;

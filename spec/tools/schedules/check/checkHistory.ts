@@ -52,6 +52,7 @@ import {
   untilWaitsForCrashedOwner,
 } from './untilRules';
 import type { Violation } from './Violation';
+import { windowsAreAllOrNothing, windowsEndInTime } from './windowRules';
 
 const GROUP_RULES = [
   settles,
@@ -67,6 +68,8 @@ const GROUP_RULES = [
   leavingTwiceIsReported,
   untilNoticesMissingTopics,
   untilRejectsOnlyAtShutdown,
+  windowsEndInTime,
+  windowsAreAllOrNothing,
   callsSucceed,
   commitsAreStored,
   delaysHold,

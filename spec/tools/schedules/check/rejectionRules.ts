@@ -21,6 +21,7 @@ import {
 import type { History } from './History';
 import type { Ownership, PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
+import { joinedMs, windowsOf } from './Window';
 
 export function* callsSucceed(
   history: History,
@@ -40,8 +41,9 @@ export function* callsSucceed(
 /** Whether the seek or commit was allowed to reject with `error`. `own` has all ownerships of the calling member. */
 function mayReject(history: History, own: readonly Ownership[], call: Call, error: string): boolean {
   const { request, atMs, endMs } = call;
-  if (callDuringShutdown(history, call)) return true;
   const [code] = error.split(':');
+  if (code === 'STREAM_BUSY') return meetsWindow(history, call);
+  if (callDuringShutdown(history, call)) return true;
   const named = request.kind === 'seek' ? [request.partition] : Object.keys(request.positions);
   // If the member owns no partitions when it calls `commitOffsets`, the call waits for the rebalance, and then covers
   // every partition that the member gets.
@@ -65,6 +67,16 @@ function mayReject(history: History, own: readonly Ownership[], call: Call, erro
       isBlockedByLateJoin(history, owner, atMs) ||
       commitFailsDuringRebalance(history, call) ||
       commitFailsDuringFault(history, call),
+  );
+}
+
+/** Whether the call is a seek that ended while its partition had messages in a window, and so had to reject. */
+function meetsWindow(history: History, { member, request, endMs }: Call): boolean {
+  return (
+    request.kind === 'seek' &&
+    windowsOf(history).some(
+      (one) => one.member === member && joinedMs(one, request.partition) <= endMs && endMs <= one.closedMs,
+    )
   );
 }
 

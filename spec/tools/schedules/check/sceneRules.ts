@@ -9,6 +9,7 @@ import type { PartitionHistory } from './PartitionHistory';
 import { Progress } from './Progress';
 import { untilHolds } from './untilRules';
 import type { Violation } from './Violation';
+import { windowsAreAllOrNothing, windowsEndInTime } from './windowRules';
 
 /**
  * The maximum time from producing a message to delivering it, while the `notBefore` option delays a different
@@ -21,12 +22,15 @@ export function* checkScene({ scene }: History): Iterable<Violation> {
   yield* new Progress(scene).violations;
   for (const { atMs, goal } of scene.all('stuck'))
     yield { rule: 'settles', atMs, text: `the scene has waited in vain until ${goal}` };
-  for (const partition of partitionHistories(scene)) {
+  const partitions = partitionHistories(scene);
+  for (const partition of partitions) {
     yield* oneReaderAtATime(scene, partition);
     yield* inOrder(scene, partition);
     yield* untilHolds(scene, partition);
     yield* renewalsWaitForWork(scene, partition);
   }
+  yield* windowsEndInTime(scene, partitions);
+  yield* windowsAreAllOrNothing(scene, partitions);
   yield* delaysHold(scene);
   yield* delaysSpareTheNeighbours(scene);
   yield* concurrencyHolds(scene);

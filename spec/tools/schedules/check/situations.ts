@@ -3,6 +3,7 @@ import { History, type Entry } from './History';
 import { lateCommitsOf } from './lateCommits';
 import { loopItemsOf } from './LoopItem';
 import { partitionHistories } from './partitionHistories';
+import { windowsOf } from './Window';
 
 /**
  * The minimum age of a partition's first message for an offset reset to count as "a start in old history". Younger
@@ -44,6 +45,15 @@ export function situationsOf(history: History): Record<string, number> {
       .filter(({ member, atMs }) => history.isShuttingDown(member, atMs)).length,
     'a loop with until whose topic is missing': history.all('topic missing').length,
     'a loop with until that a shutdown leaves unfinished': history.all('end missed').length,
+    'a window that is done': windowsOf(history).filter(({ isDone }) => isDone).length,
+    'a window that makes its loop reject': windowsOf(history).filter((one) => one.restartedMs < Infinity)
+      .length,
+    'a window that is interrupted': windowsOf(history).filter((one) => one.interruptedMs < Infinity).length,
+    'a window that stream.commitOffsets() includes': windowsOf(history).filter((one) => one.declaredDone)
+      .length,
+    'a seek that a window refuses': history
+      .all('call ended')
+      .filter(({ error }) => error?.startsWith('STREAM_BUSY')).length,
     'a retry during a drain': retriesDuringDrains(history),
     'a start in old history': startsInOldHistory(history),
     'an address that hangs up': badAddresses(history, 'hangs up'),

@@ -23,9 +23,11 @@ import {
   renewalHoldsMessageMs,
   returnToSlowStream,
   revokedBeforeOwnershipIsRecorded,
+  windowIsFetchedAgainMs,
 } from './exceptions';
 import type { History, Period } from './History';
 import {
+  allDeliveries,
   stoppedMs,
   type Delivery,
   type Ownership,
@@ -33,6 +35,7 @@ import {
   type Seek,
 } from './PartitionHistory';
 import type { Violation } from './Violation';
+import { busyPeriodsOf, windowsOf } from './Window';
 
 const rule = 'what stays goes on';
 
@@ -55,7 +58,7 @@ export function* nothingStayingPauses(
   partitions: readonly PartitionHistory[],
 ): Iterable<Violation> {
   const all = partitions
-    .flatMap(({ deliveries }) => deliveries)
+    .flatMap(allDeliveries)
     .filter(({ member }) => history.isCooperative(member))
     .sort((a, b) => a.atMs - b.atMs);
   const producedMs = new Map(history.all('produced').map(({ value, atMs }) => [value, atMs]));
@@ -71,14 +74,19 @@ export function* nothingStayingPauses(
       const dueMs = Math.max(previousMs ?? seek?.atMs ?? ownership.fromMs, producedMs.get(value) ?? atMs);
       if (atMs - dueMs <= WAIT_LIMIT_MS || firstMessageWaitsForLeader(history, previousMs)) continue;
 
-      const fromMs = dueMs + fetchOmitsUnreadStreamMs(history, ownership, dueMs);
+      const wait = { fromMs: dueMs, toMs: atMs };
+      const fromMs =
+        dueMs +
+        Math.max(
+          fetchOmitsUnreadStreamMs(history, ownership, dueMs),
+          windowIsFetchedAgainMs(history, ownership, wait),
+        );
       const waitMs = Math.max(...idle.map((one) => Math.min(one.toMs, atMs) - Math.max(one.fromMs, fromMs)));
       if (waitMs <= WAIT_LIMIT_MS) continue;
       const extraMs =
         batchFillsUpMs(history, member) +
         renewalHoldsMessageMs(history, member, { fromMs, toMs: atMs }) +
         realServerSlackMs(history);
-      const wait = { fromMs: dueMs, toMs: atMs };
       if (
         waitMs <= WAIT_LIMIT_MS + extraMs ||
         applicationWantsNoMessages(history, ownership, wait) ||
@@ -102,16 +110,28 @@ function idlePeriods(history: History, work: readonly [Delivery, ...Delivery[]])
   const decodeMs = history.traitsOf(work[0].member)?.decodeMs ?? 0;
   const busy: Period[] = [];
   const idle: Period[] = [];
-  for (const { atMs, processedMs, ownership } of work) {
+  for (const { fromMs: atMs, toMs: doneMs } of workPeriods(history, work)) {
     const endMs = busy.at(-1)?.toMs ?? 0;
     if (atMs - endMs > WAIT_LIMIT_MS)
       idle.push({ fromMs: endMs + fetchOmitsBusyStreamMs(history, busy), toMs: atMs });
-    // Some messages are never processed, for example because a release cancels their retry. Such a message keeps the
-    // stream busy until the member stops owning the partition.
-    const doneMs = processedMs < Infinity ? processedMs : (ownership?.toMs ?? Infinity);
     if (doneMs > endMs) busy.push({ fromMs: Math.max(atMs - decodeMs, endMs), toMs: doneMs });
   }
   return idle;
+}
+
+/** The periods of the application's work, in the order of their start. A window's reader is idle while it waits for a batch. */
+function workPeriods(history: History, work: readonly [Delivery, ...Delivery[]]): Period[] {
+  const [{ ownership: owner, window }] = work;
+  if (window !== undefined)
+    return windowsOf(history)
+      .flatMap((one) => (one.opened.thread === owner?.thread ? busyPeriodsOf(one) : []))
+      .sort((a, b) => a.fromMs - b.fromMs);
+  // Some messages are never processed, for example because a release cancels their retry. Such a message keeps the
+  // stream busy until the member stops owning the partition.
+  return work.map(({ atMs, processedMs, ownership }) => ({
+    fromMs: atMs,
+    toMs: processedMs < Infinity ? processedMs : (ownership?.toMs ?? Infinity),
+  }));
 }
 
 const RELEASE_EXCEPTIONS = [

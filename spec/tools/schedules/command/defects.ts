@@ -26,6 +26,8 @@ const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
 const CONSUMER = 'lib/group/coordinator/consumer';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const ADDRESSES = 'lib/common/HostAddresses.ts';
+const WINDOW = 'lib/stream/window/Window.ts';
+const WINDOW_LOOP = 'lib/stream/window/WindowLoop.ts';
 const RUN_TASK = 'lib/stream/forEach/runTask.ts';
 const PARTITION_WORK = 'lib/stream/forEach/PartitionWork.ts';
 const END_OFFSETS = 'lib/stream/EndOffsets.ts';
@@ -60,6 +62,38 @@ export const DEFECTS: readonly Defect[] = [
         file: 'lib/stream/Loop.ts',
         find: 'if (this.#wasValid && nowMs < lease.endsAtMs) return !isPaused;',
         replace: 'return !isPaused;',
+      },
+    ],
+  },
+  {
+    name: 'a window can be read twice',
+    searchFrom: 19,
+    rule: 'only processed messages are committed',
+    edits: [{ file: WINDOW, find: "if (this.#hasReader) this.#enter('spoiled');", replace: '' }],
+  },
+  {
+    name: 'a seek passes a window',
+    searchFrom: 19,
+    rule: 'only processed messages are committed',
+    edits: [{ file: MANUAL, find: 'if (streams.isInWindow(partition)) {', replace: 'if (false) {' }],
+  },
+  {
+    name: 'a gap passes a window',
+    searchFrom: 19,
+    rule: 'only processed messages are committed',
+    edits: [
+      { file: WINDOW_LOOP, find: 'partition.reader.deliverGap();', replace: 'partition.reader.passGap();' },
+    ],
+  },
+  {
+    name: 'a reset passes a window',
+    searchFrom: 19,
+    rule: 'only processed messages are committed',
+    edits: [
+      {
+        file: WINDOW_LOOP,
+        find: 'this.#blocked ??= partition;',
+        replace: 'super.catchUp(partition); return;',
       },
     ],
   },

@@ -7,6 +7,7 @@ import {
   BACKLOGS,
   CONSUMER_PROTOCOL,
   DEFAULT_GROUPS,
+  hasWindows,
   MIGRATIONS,
   WITHOUT_GROUP,
 } from '../plan/scheduleOf';
@@ -29,7 +30,7 @@ const SERIES = {
 export const HELP = `Plays random faults against a consumer group, and checks what its members delivered and committed.
 
   npm run schedules -- [--seeds N] [--seed N] [--defaults | --migrations | --consumer | --alone | --backlogs]
-                       [--real] [--parallel N] [--trace] [--situations] [--commit REF | --defect NAME]
+                       [--windows] [--real] [--parallel N] [--trace] [--situations] [--commit REF | --defect NAME]
 
   --seeds N      how many seeds to play (default ${DEFAULT_SEEDS.embedded}; ${DEFAULT_SEEDS.real} with --real; 1 with --seed)
   --seed N       the first seed (default 1). Apart from the series below, odd seeds have a ZooKeeper group, and even
@@ -39,6 +40,7 @@ export const HELP = `Plays random faults against a consumer group, and checks wh
   --consumer     plays only the seeds with members that have group.protocol=consumer: those that end in ${CONSUMER_PROTOCOL.first}
   --alone        plays only the seeds with members that have no group: ${WITHOUT_GROUP.first} and every ${WITHOUT_GROUP.step}th after it
   --backlogs     plays only the seeds that end with a backlog on embedded servers: ${BACKLOGS.first} and every ${BACKLOGS.step}th after it
+  --windows      leaves out the seeds in which no member reads with forEachWindow; goes with each series
   --real         real servers and a process for each member; needs a JDK and Maven
   --parallel N   how many seeds to play at once (default: the number of cores)
   --trace        also saves the traces of seeds that pass
@@ -67,6 +69,7 @@ export function readOptions(args: string[]): Options | 'help' {
       consumer: { type: 'boolean', default: false },
       alone: { type: 'boolean', default: false },
       backlogs: { type: 'boolean', default: false },
+      windows: { type: 'boolean', default: false },
       real: { type: 'boolean', default: false },
       parallel: { type: 'string' },
       trace: { type: 'boolean', default: false },
@@ -95,7 +98,7 @@ export function readOptions(args: string[]): Options | 'help' {
   const count = numberOf('seeds', MAX_SEEDS) ?? (values.seed === undefined ? DEFAULT_SEEDS[cluster] : 1);
   return {
     cluster,
-    seeds: seedRange(from, count, step),
+    seeds: values.windows ? seedsWithWindows(from, count, step) : seedRange(from, count, step),
     parallel: numberOf('parallel', MAX_PARALLEL) ?? availableParallelism(),
     keepsTraces: values.trace,
     printsSituations: values.situations,
@@ -103,6 +106,12 @@ export function readOptions(args: string[]): Options | 'help' {
     commit: values.commit === undefined ? undefined : hashOf(values.commit),
     defect,
   };
+}
+
+function seedsWithWindows(from: number, count: number, step: number): number[] {
+  const seeds: number[] = [];
+  for (let seed = from; seeds.length < count; seed += step) if (hasWindows(seed)) seeds.push(seed);
+  return seeds;
 }
 
 function hashOf(ref: string): string {

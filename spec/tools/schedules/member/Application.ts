@@ -17,9 +17,10 @@ import { TOPICS, type MemberPlan, type StreamChange } from '../plan/Schedule';
 import { Calls, type Stream } from './Calls';
 import { listenerOf } from './listenerOf';
 import { Delays } from './Delays';
-import { Loops, type Messages } from './Loops';
+import { Loops, type Messages, type Surroundings } from './Loops';
 import { recordEvents, recordingLogger, type Recorder } from './recordEvents';
 import { Tasks } from './Tasks';
+import { Windows } from './Windows';
 
 /**
  * What a schedule can tell an application to do. The less obvious commands are:
@@ -53,10 +54,10 @@ export class Application {
    */
   readonly #signal = new AbortController().signal;
   /**
-   * The connector, and the helper that makes random seek, pause and commit calls on it. This field is set to null when
+   * The connector, and the helpers of its loops, which make random calls on it. This field is set to null when
    * `run` ends, so that the connector can be garbage-collected.
    */
-  #running: { readonly connector: ZookeeperConsumerConnector; readonly calls: Calls } | null = null;
+  #running: (Surroundings & { readonly connector: ZookeeperConsumerConnector }) | null = null;
   #workMs: number;
   #mustHold: ((messages: Messages) => boolean) | null = null;
   readonly #held: (() => void)[] = [];
@@ -93,7 +94,8 @@ export class Application {
     const connector = new ZookeeperConsumerConnector(this.#plan.settings as ConnectorSettings, options);
     const [draw, tasks] = [this.#draw, this.#tasks];
     const calls = new Calls(connector, this.#plan, record, draw, tasks);
-    this.#running = { connector, calls };
+    const around = this.#surroundings(calls);
+    this.#running = { ...around, connector };
     this.#remains.push(new WeakRef(connector));
     const { loop, order, concurrency, isCooperative, latency, topics, habits } = this.#plan;
     const { marks, fillMs, decodeMs, listener, retries } = habits;
@@ -111,7 +113,7 @@ export class Application {
       this.obey('leave');
     });
     calls.startTimers();
-    this.#changes = this.#join(connector, calls);
+    this.#changes = this.#join(connector, around);
     await connector.closed;
     await this.#changes;
     tasks.calmDown();
@@ -156,10 +158,10 @@ export class Application {
   }
 
   /** Creates the first streams and starts their loops. Retries if that fails, as it may during an outage. */
-  async #join(connector: ZookeeperConsumerConnector, calls: Calls): Promise<void> {
+  async #join(connector: ZookeeperConsumerConnector, around: Surroundings): Promise<void> {
     while (!this.#isLeaving) {
       try {
-        this.#start(await this.#subscribe(connector), calls, false);
+        this.#start(await this.#subscribe(connector), around, false);
         return;
       } catch (error) {
         if (!ConnectorError.is(error)) throw error;
@@ -181,13 +183,13 @@ export class Application {
 
   async #change({ kind, topic }: StreamChange): Promise<void> {
     if (this.#running === null || this.#isLeaving) return;
-    const { connector, calls } = this.#running;
+    const { connector, ...around } = this.#running;
     try {
       if (kind === 'remove streams') await this.#remove(connector, topic);
       else
         this.#start(
           await connector.addMessageStreams({ [topic]: this.#plan.threads }, this.#options),
-          calls,
+          around,
           true,
         );
     } catch (error) {
@@ -207,7 +209,7 @@ export class Application {
     void Promise.all(loops).then(() => this.#record({ type: 'removed', topic }));
   }
 
-  #start(streamsByTopic: StreamsByTopic, calls: Calls, isAdded: boolean): void {
+  #surroundings(calls: Calls): Surroundings {
     const around = {
       calls,
       tasks: this.#tasks,
@@ -216,6 +218,11 @@ export class Application {
       delays: this.#delays,
       spendTime: this.#spendTime,
     };
+    const { windows } = this.#plan.habits;
+    return { ...around, windows: windows === undefined ? null : new Windows(this.#plan, windows, around) };
+  }
+
+  #start(streamsByTopic: StreamsByTopic, around: Surroundings, isAdded: boolean): void {
     for (const [topic, streams] of streamsByTopic) {
       this.#record({ type: 'reading', topic, isAdded });
       const loops = streams.map(async (stream) => {

@@ -107,7 +107,7 @@ export function withOldHistory(draw: Draw, schedule: Schedule): Schedule {
   return { ...schedule, historyMs: draw.between(HOUR_MS / 4, 2 * HOUR_MS) };
 }
 
-function withEachMember(schedule: Schedule, change: (plan: MemberPlan) => MemberPlan): Schedule {
+export function withEachMember(schedule: Schedule, change: (plan: MemberPlan) => MemberPlan): Schedule {
   return {
     ...schedule,
     members: schedule.members.map(change),

@@ -23,3 +23,4 @@ export * from './slowCalls';
 export * from './starts';
 export * from './storedCommits';
 export * from './waits';
+export * from './windows';

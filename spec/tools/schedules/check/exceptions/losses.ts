@@ -27,12 +27,12 @@ export const writtenAfterLastSurvey = exception(
 /**
  * Allows a forward seek to also skip the earlier messages that the member was still processing, even if that work began
  * before a rebalance. After a seek, the member ignores the results of such work. So the checker counts every message
- * from the oldest unfinished one up to the seek's target as skipped rather than lost.
+ * from the oldest unfinished one up to the seek's target as skipped rather than lost. This does not apply to windows.
  * See docs/rules/streams.md#concurrent-processing.
  */
 export const seekPassesWorkInProgress = exception(
   (_history, { member, calledMs }: Seek, delivery: Delivery) =>
-    delivery.processedMs >= calledMs && delivery.member === member,
+    delivery.processedMs >= calledMs && delivery.member === member && delivery.window === undefined,
 );
 
 /**

@@ -7,6 +7,7 @@ import type { Fault, Side } from '../../plan/Schedule';
 import { exception } from '../Exception';
 import { topicOf, type History, type Period } from '../History';
 import { stoppedMs, type Ownership } from '../PartitionHistory';
+import { busyPeriodsOf, windowsOf } from '../Window';
 
 /**
  * Allows a member to release all its partitions in a rebalance, if it has fallen back from Kafka 4's protocol to the
@@ -136,7 +137,7 @@ const DECODING_MS = 200;
 
 /**
  * Whether a slow stream can explain why `owner` stopped reading. The member must have spent longer than
- * `max.poll.interval.ms` on one message. When `owner` stopped reading, that work must have been still in progress, or
+ * `max.poll.interval.ms` on one message or batch, or on finishing a window. When `owner` stopped reading, that work must have been still in progress, or
  * have ended less than one session timeout earlier.
  */
 export function hadSlowStream(history: History, owner: Ownership): boolean {
@@ -144,6 +145,10 @@ export function hadSlowStream(history: History, owner: Ownership): boolean {
   if (maxPollMs === undefined || owner.side !== 'coordinator') return false;
   const endMs = stoppedMs(owner);
   const limitMs = maxPollMs - DECODING_MS;
+  if (history.traitsOf(owner.member)?.loop === 'forEachWindow')
+    return windowsOf(history)
+      .flatMap((window) => (window.member === owner.member ? busyPeriodsOf(window) : []))
+      .some(({ fromMs, toMs }) => Math.min(toMs, endMs) - fromMs >= limitMs && toMs > endMs - sessionMs);
   const processed = history.of(owner.member, 'processed', 'left at');
   return history.of(owner.member, 'delivered').some(({ partition, offset, atMs }) => {
     if (atMs > endMs - limitMs) return false;

@@ -7,6 +7,7 @@ import { exception, tolerance } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
 import type { Ownership } from '../PartitionHistory';
 import { timesWithoutDelivery } from '../timesWithoutDelivery';
+import { isDiscarded, joinedMs, windowsOf } from '../Window';
 
 /** How long a fetch can wait at the broker. This is the largest `fetch.wait.max.ms` that any member uses. */
 const LONGEST_FETCH_MS = 2_000;
@@ -79,6 +80,22 @@ export const fetchOmitsUnreadStreamMs = tolerance(
     return Math.max(0, reading.atMs + Math.min(reading.atMs - fromMs, LONGEST_FETCH_MS) - dueMs);
   },
 );
+
+/**
+ * Allows a partition's messages to wait until 2 s after a window that had some of them has failed or was interrupted. The
+ * member must fetch them again, and a fetch that it had sent before can be in flight for that long.
+ * See docs/reference/configuration.md#fetchwaitmaxms.
+ */
+export const windowIsFetchedAgainMs = tolerance((history, { member, partition }: Ownership, wait: Period) => {
+  const failed = windowsOf(history).findLast(
+    (one) =>
+      one.member === member &&
+      one.closedMs <= wait.toMs &&
+      isDiscarded(one) &&
+      joinedMs(one, partition) < Infinity,
+  );
+  return failed === undefined ? 0 : Math.max(0, failed.closedMs + LONGEST_FETCH_MS - wait.fromMs);
+});
 
 /**
  * Allows a message to wait if its partition was paused, was delayed by `notBefore`, or had no loop reading it. That may
