@@ -14,14 +14,16 @@ import type { GroupDescription, PartitionDescription } from './types';
  * twice if ZooKeeper and Kafka hold different offsets, and the members use the first of the two. They never update an
  * offset with the mark `stale-offset`.
  */
-export function rowsInUse({ partitions }: GroupDescription): ReadonlyMap<string, PartitionDescription> {
+export function rowsInUse(
+  partitions: readonly PartitionDescription[],
+): ReadonlyMap<string, PartitionDescription> {
   const current = partitions.filter(({ marks }) => !marks.includes('stale-offset'));
   return new Map(Array.from(groupBy(current, keyOf), ([key, [row]]) => [key, row]));
 }
 
 /** Finds the leftovers in a reading of both stores, and returns their keys (see {@link offsetKey}). */
 export function leftoversOf({ description, ignoredOffsets }: Reading): ReadonlySet<string> {
-  const inUse = rowsInUse(description);
+  const inUse = rowsInUse(description.partitions);
   // The offset of a deleted partition is unused too, but may well be in the group's own store.
   const isDeleted = ({ marks, logEndOffset }: PartitionDescription): boolean =>
     marks.includes('stale-offset') && logEndOffset === null;
@@ -43,7 +45,7 @@ export function withoutLeftovers(
   if (!isPartial || !description.partitions.some(isLeftover)) return description;
   const unknown = { lag: null, lagSeconds: null };
   const partitions = description.partitions.map((row) => {
-    const marks = row.marks.filter((mark) => mark !== 'out-of-range');
+    const marks = row.marks.filter((mark) => mark !== 'out-of-range' && mark !== 'recreated');
     return { ...row, ...unknown, currentOffset: null, store: null, marks };
   });
   return { ...description, ...unknown, countedPartitions: 0, outOfRange: 0, partitions };

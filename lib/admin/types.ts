@@ -131,7 +131,13 @@ export interface MemberDescription {
 
 /** A flag for something unusual about a partition. docs/reference/zkconsumer.md explains each value. */
 export type PartitionMark =
-  'unowned' | 'stale-owner' | 'stale-offset' | 'out-of-range' | 'stores-differ' | 'standing-still';
+  | 'unowned'
+  | 'stale-owner'
+  | 'stale-offset'
+  | 'out-of-range'
+  | 'recreated'
+  | 'stores-differ'
+  | 'standing-still';
 
 /** A group's committed offset, lag and owner for one partition. Unknown values are null. */
 export interface PartitionDescription extends TopicPartition {
@@ -141,7 +147,7 @@ export interface PartitionDescription extends TopicPartition {
   readonly currentOffset: number | null;
   /** The end offset of the partition's log. */
   readonly logEndOffset: number | null;
-  /** The number of unread messages: `logEndOffset` minus `currentOffset`. */
+  /** The number of unread messages: `logEndOffset` minus `currentOffset`, or the whole log with the mark `recreated`. */
   readonly lag: number | null;
   /**
    * The age in seconds of the first unread message, ignoring aborted messages. It is 0 only if there is no unread

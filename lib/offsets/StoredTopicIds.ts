@@ -10,6 +10,9 @@ import type { BrokerTopicIds } from './topicIdsAt';
 /** The zxid at which a topic was marked as recreated, or null if it never was. Older offsets are outdated. */
 export type Mark = bigint | null;
 
+/** The mark of a recreation that is not recorded yet. It is larger than any zxid, so all offsets are outdated. */
+const PENDING_MARK = 1n << 64n;
+
 /**
  * Records which topic a group's offsets in ZooKeeper belong to. Brokers in KRaft mode create no topic znodes, so nothing
  * else in ZooKeeper would show that a topic was deleted and recreated.
@@ -49,7 +52,7 @@ export class StoredTopicIds {
     const id = await this.#brokers.confirmed(topic, signal);
     if (ConnectorError.is(id)) return id;
     if (id !== null && id !== stored) await this.#mark(topic, id);
-    return this.markOf(topic);
+    return markIn(await this.#read(topic));
   }
 
   /** Calls `check` for the topics of these partitions, and returns the results by topic name. */
@@ -65,15 +68,12 @@ export class StoredTopicIds {
     );
   }
 
-  /** Returns the topic's mark, without checking its id. */
-  async markOf(topic: string): Promise<Mark> {
-    return markIn(await this.#read(topic));
-  }
-
-  /** Returns true if the latest metadata has another id for the topic than the stored one. Writes nothing. */
-  async hasOtherId(topic: string): Promise<boolean> {
-    const id = this.#brokers.cached(topic);
-    return id !== null && (idIn(await this.#read(topic)) ?? id) !== id;
+  /** Predicts the result of `check` from the latest metadata, without writing anything. */
+  async expectedMark(topic: string): Promise<Mark> {
+    const node = await this.#read(topic);
+    const stored = idIn(node);
+    const hasOtherId = stored !== null && (this.#brokers.cached(topic) ?? stored) !== stored;
+    return hasOtherId && !(await this.#hasRegisteredBrokers()) ? PENDING_MARK : markIn(node);
   }
 
   /**

@@ -165,6 +165,7 @@ async function readOffsets(
       topic: at.topic,
       partition: at.partition,
       offset: isPosition(stored) ? stored.nextOffset : stored,
+      isOutdated: false,
     };
   });
   return { offsets, mark: markedPhase(stored) };

@@ -1,4 +1,5 @@
 import { ConnectorError } from '../../common/errors';
+import { groupBy } from '../../common/groupBy';
 import { orError, orNull } from '../../common/orError';
 import type { TopicPartition } from '../../common/types';
 import { consumerOfThread } from '../../group/consumerId';
@@ -12,7 +13,9 @@ import type { Registration } from '../../group/subscription';
 import { NO_SESSION } from '../../group/zookeeper/ConsumerRegistry';
 import { LOCK_OWNER } from '../../group/zookeeper/PartitionOwnership';
 import { decodeRegistration } from '../../group/zookeeper/registration';
-import { positionIn } from '../../offsets/ZookeeperOffsetStore';
+import { StoredTopicIds } from '../../offsets/StoredTopicIds';
+import { topicIdsAt } from '../../offsets/topicIdsAt';
+import { positionIn, ZookeeperOffsetStore, type OffsetNode } from '../../offsets/ZookeeperOffsetStore';
 import { internalTopics } from '../../topicFilter/topicPattern';
 import { GroupPaths, illegalPathCharacter, partitionsNamed } from '../../zookeeper/paths';
 import type { ClusterAccess } from '../cluster/ClusterAccess';
@@ -21,6 +24,8 @@ import type { ZookeeperReader } from '../cluster/ZookeeperReader';
 /** A committed offset, or the error from reading it. */
 export interface StoredOffset extends TopicPartition {
   readonly offset: number | ConnectorError;
+  /** True if the offset belongs to a deleted topic of the same name, so that a member starts at the first message. */
+  readonly isOutdated: boolean;
 }
 
 export interface RegistrationNode {
@@ -120,7 +125,7 @@ export async function readZookeeperGroup(
   const [subscribed, owners, offsets] = await Promise.all([
     orError(subscribedBy(access, registrations, owned)),
     existing(readsOwners ? owned.map((at) => readOwner(zookeeper, paths, at, { live, needsLocks })) : []),
-    existing(committed.map((at) => readOffset(zookeeper, paths, at))),
+    readOffsets(access, zookeeper, paths, committed),
   ]);
   return {
     registrations,
@@ -185,15 +190,40 @@ async function readOwner(
   return { ...owner, staleness: isMember ? null : 'its owner is not a member of the group' };
 }
 
+/** Reads the offsets, and lets the store that members use decide which of them are outdated. */
+async function readOffsets(
+  { cluster }: ClusterAccess,
+  zookeeper: ZookeeperReader,
+  paths: GroupPaths,
+  partitions: readonly TopicPartition[],
+): Promise<StoredOffset[]> {
+  const { session } = zookeeper;
+  const topicIds = new StoredTopicIds(session, paths, topicIdsAt(cluster));
+  const store = new ZookeeperOffsetStore(session, paths, topicIds);
+  const nodes = await existing(partitions.map((at) => readOffset(zookeeper, paths, at)));
+  // A member fails on an invalid offset, however old it is.
+  const valid = nodes.filter(({ offset }) => !ConnectorError.is(offset));
+  const lists = Array.from(
+    groupBy(valid, ({ topic }) => topic),
+    ([topic, ofTopic]) => zookeeper.run(() => store.outdatedAmong(topic, ofTopic)),
+  );
+  const outdated = new Set((await Promise.all(lists)).flat());
+  return nodes.map((node) => {
+    const { topic, partition, offset } = node;
+    return { topic, partition, offset, isOutdated: outdated.has(node) };
+  });
+}
+
 async function readOffset(
   zookeeper: ZookeeperReader,
   paths: GroupPaths,
   { topic, partition }: TopicPartition,
-): Promise<StoredOffset | null> {
+): Promise<(OffsetNode & Pick<StoredOffset, 'offset'>) | null> {
   const path = paths.offset(topic, partition);
   const node = await zookeeper.read(path);
-  const offset = node && positionIn(node.data, path);
-  return offset === null ? null : { topic, partition, offset };
+  if (node === null) return null;
+  const offset = positionIn(node.data, path);
+  return offset === null ? null : { topic, partition, offset, updatedBy: node.updatedBy };
 }
 
 /**

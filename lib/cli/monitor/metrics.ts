@@ -26,7 +26,7 @@ const HELP = {
   kafka_consumergroup_members: 'The number of live members of a group.',
   kafka_consumergroup_current_offset: 'The offset that a group has committed in a partition.',
   kafka_consumergroup_current_offset_sum: 'The sum of the offsets that a group has committed in a topic.',
-  kafka_consumergroup_lag: 'The end of the log of a partition, minus the offset of a group.',
+  kafka_consumergroup_lag: 'The number of messages in a partition that a group has not committed.',
   kafka_consumergroup_lag_sum: 'The sum of the known lags of a group in a topic.',
   kafka_consumergroupzookeeper_lag_zookeeper: 'The lag in a partition, by the offset in ZooKeeper.',
 } as const;

@@ -112,10 +112,16 @@ describe('offsets that were stored with another topic id', () => {
     expect(await offsetsIn(storeAt(reporting('B')))).toEqual([5, 5]);
   });
 
-  it('are not marked by peek', async () => {
+  it('are ignored by peek, but not marked', async () => {
     withOffsets('{"id":"A"}');
-    await storeAt(reporting('B')).peek([T0]);
-    expect(nodeText()).toBe('{"id":"A"}');
+    const positions = await storeAt(reporting('B')).peek([T0]);
+    expect([[...positions.values()], nodeText()]).toEqual([[null], '{"id":"A"}']);
+  });
+
+  it('are kept by peek while brokers are registered in ZooKeeper', async () => {
+    withOffsets('{"id":"A"}');
+    registerBroker();
+    expect([...(await storeAt(reporting('B')).peek([T0])).values()]).toMatchObject([{ nextOffset: 5 }]);
   });
 });
 

@@ -20,7 +20,9 @@ const BADGES: Readonly<Record<PartitionMark, (partition: Partition) => Markup>> 
   'stale-offset': () =>
     badge('stale offset', 'plain', 'This offset is no longer used. The total leaves it out.'),
   'out-of-range': () =>
-    badge('out of range', 'bad', 'The log does not contain this offset, so auto.offset.reset decides.'),
+    badge('out of range', 'bad', 'The log does not contain this offset, so a member starts elsewhere.'),
+  recreated: () =>
+    badge('recreated', 'warning', 'This offset belongs to a deleted topic, so the lag is the whole log.'),
   'stores-differ': ({ store }) =>
     badge(`in ${STORES[store ?? 'both']}`, 'warning', 'ZooKeeper and Kafka hold different offsets.'),
   'standing-still': ({ stillSeconds }) =>
