@@ -44,6 +44,11 @@ const SLACK_MS = 10_000;
  */
 const FINAL_COMMIT_MS = 10_000;
 /**
+ * How long a partition must have been readable since its last gap for the next gap to count as an outage. Gaps in closer
+ * succession count as ordinary time. Otherwise a cluster that keeps failing would put off every verdict.
+ */
+const RECOVERY_MS = 120_000;
+/**
  * Each observed commit updates the estimate of how often the group commits. These factors limit how far the estimate
  * can shrink or grow in one update. The limits are needed because a commit may be unusually early (at a rebalance) or
  * unusually late (after a long hang).
@@ -99,10 +104,15 @@ interface Track {
    * Recent samples of the log's end offset, oldest first. They cover the last `SLACK_MS`, plus one sample before that.
    */
   readonly ends: readonly { readonly atMs: number; readonly end: number }[];
-  /** When unread messages were first seen at the current committed offset. Null if none are waiting. */
+  /**
+   * When unread messages were first seen at the current committed offset, plus the length of any outage since then. Null
+   * if none are waiting.
+   */
   readonly waitingSinceMs: number | null;
   /** When the last commit was observed, or -Infinity if none was. */
   readonly committedAtMs: number;
+  /** When the partition could last be read again after a gap, or -Infinity if there was none. */
+  readonly gapEndedMs: number;
   readonly intervalMs: number;
   /** The most recent consecutive commits that did not catch up with the end of the log. */
   readonly commits: readonly Commit[];
@@ -180,21 +190,15 @@ function advance(
   isSubscribed: boolean,
   round: Round,
 ): Track {
-  const { atMs, givenIntervalMs } = round;
+  const { atMs } = round;
   // Reset the partition's history when a member first subscribes to its topic. This gives a newly started group time
   // for its first commit. The history is not reset when members restart later, because a group in a crash loop would
   // then never be reported as stalled.
   const isStarted = isSubscribed && earlier?.wasSubscribed === false;
-  const before = (isStarted ? undefined : earlier) ?? {
-    wasSubscribed: isSubscribed,
-    verdict: 'unknown',
-    offset,
-    ends: [],
-    waitingSinceMs: null,
-    committedAtMs: -Infinity,
-    intervalMs: givenIntervalMs ?? DEFAULT_INTERVAL_MS,
-    commits: [],
-  };
+  const before =
+    earlier === undefined || isStarted
+      ? newTrack(offset, isSubscribed, round)
+      : afterAnyGap(earlier, offset, end, round);
   const track = {
     ...(offset === null || offset === before.offset ? before : afterCommit(before, offset, end, round)),
     offset,
@@ -213,6 +217,46 @@ function advance(
   // and be idle, or it may hang on its first message. There is no way to tell which.
   if (offset === null && !hasArrivals) return { ...track, verdict: 'unknown' };
   return { ...track, waitingSinceMs: track.waitingSinceMs ?? atMs };
+}
+
+function newTrack(offset: number | null, wasSubscribed: boolean, { givenIntervalMs }: Round): Track {
+  return {
+    wasSubscribed,
+    verdict: 'unknown',
+    offset,
+    ends: [],
+    waitingSinceMs: null,
+    committedAtMs: -Infinity,
+    gapEndedMs: -Infinity,
+    intervalMs: givenIntervalMs ?? DEFAULT_INTERVAL_MS,
+    commits: [],
+  };
+}
+
+/**
+ * Adjusts the track if the partition could not be read for a while. The outage may have held up the group too, and
+ * nothing shows when it committed meanwhile. So the gap counts neither as waiting time nor as a commit interval, and the
+ * group gets at least the initial grace period again. A stalled partition stays so until it commits.
+ */
+function afterAnyGap(track: Track, offset: number | null, end: number, round: Round): Track {
+  const { atMs, givenIntervalMs = DEFAULT_INTERVAL_MS } = round;
+  const { verdict, waitingSinceMs, intervalMs, gapEndedMs } = track;
+  const [previous, last] = track.ends.slice(-2);
+  if (previous === undefined || last === undefined) return track;
+  const gapMs = atMs - last.atMs;
+  // Compare with the previous pause, because a long `--interval` is no outage.
+  if (gapMs <= gracePeriodOf(last.atMs - previous.atMs)) return track;
+  if (last.atMs - gapEndedMs < RECOVERY_MS) return { ...track, gapEndedMs: atMs };
+  // Catching up with an end offset from before the gap would not show that the group keeps up.
+  const resumed = { ...track, ends: [], gapEndedMs: atMs };
+  if (verdict === 'stalled' && offset === track.offset) return resumed;
+  const arrivedAtMs = end > last.end ? atMs : null;
+  return {
+    ...resumed,
+    verdict: verdict === 'keeping-up' || verdict === 'stalled' ? 'unknown' : verdict,
+    waitingSinceMs: waitingSinceMs === null ? arrivedAtMs : waitingSinceMs + gapMs,
+    intervalMs: Math.max(intervalMs, givenIntervalMs),
+  };
 }
 
 function afterCommit(before: Track, offset: number, end: number, round: Round): Track {

@@ -166,7 +166,10 @@ export interface PartitionDescription extends TopicPartition {
   readonly store: OffsetsStorage | 'both' | null;
   /** How fast the lag is growing, in messages per second (negative if it is shrinking). Only `watchGroup` sets it. */
   readonly trend: number | null;
-  /** For how many seconds unread messages have been waiting without a new commit. Only `watchGroup` sets it. */
+  /**
+   * For how many seconds unread messages have been waiting without a new commit, not counting outages. Only `watchGroup`
+   * sets it.
+   */
   readonly stillSeconds: number | null;
   /** Flags for anything unusual about the partition. */
   readonly marks: readonly PartitionMark[];
