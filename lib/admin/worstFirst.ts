@@ -12,16 +12,22 @@ export function isPilingUp({ verdict, trend, outOfRange }: GroupSummary): boolea
 }
 
 /**
+ * True if a group that is in use has an offset outside the log. Most groups with such an offset are abandoned, so a group
+ * does not count while an outage hides whether it runs.
+ */
+export function isLosing({ outOfRange, verdict, members }: GroupSummary): boolean {
+  return outOfRange > 0 && verdict !== 'stopped' && !(verdict === 'unknown' && members === null);
+}
+
+/**
  * Compares two groups so that the one in worse condition sorts first. The main criteria are, in this order:
  *
- * 1. A group with an out-of-range offset comes first, because it has lost messages. If it is stopped, it only comes
- *    before other stopped groups.
+ * 1. A group with an out-of-range offset comes first, because it has lost messages. If it may be abandoned (see
+ *    `isLosing`), it only comes before other groups with the same verdict.
  * 2. The worse `verdict` comes first. A stopped group for which messages pile up follows the groups that are `behind`.
  * 3. The larger lag comes first. An unknown lag comes first if the group has members, and last if it is empty.
  */
 export function worstFirst(a: GroupSummary, b: GroupSummary): number {
-  const isLosing = ({ outOfRange, verdict }: GroupSummary): boolean =>
-    outOfRange > 0 && verdict !== 'stopped';
   const placeOf = (group: GroupSummary): number =>
     isPilingUp(group) ? VERDICTS.indexOf('behind') + 0.5 : VERDICTS.indexOf(group.verdict ?? 'unknown');
   const rankOf = ({ lag, state }: GroupSummary): number => lag ?? (state === 'Empty' ? -1 : Number.MAX_VALUE);
