@@ -9,7 +9,8 @@ export const METRICS = {
   'records-consumed-rate': 'Messages that the streams read per second.',
   'bytes-consumed-total': 'Bytes in the keys and values of these messages, after decompression.',
   'bytes-consumed-rate': 'Bytes of keys and values per second.',
-  'failed-call-total': 'Calls of the work in forEach, forEachBatch and forEachInThread that have failed.',
+  'failed-call-total':
+    'Calls of the work in forEach, forEachBatch, forEachWindow and forEachInThread that have failed.',
   'retry-total': 'Failed calls for which a retry was scheduled.',
   'records-failed-total': 'Messages that were given to onFailure.',
   'fetch-total': 'Fetch requests that got a response.',

@@ -1,3 +1,5 @@
+import { isMap } from 'node:util/types';
+
 import { shownValue } from '../common/shownValue';
 import type { KafkaStream } from '../common/types';
 import { wrongArguments } from '../common/wrongArguments';
@@ -10,8 +12,12 @@ export function assertStream<K, V>(
 ): asserts given is MessageStream<K, V> {
   const { settings, queue } = (given ?? {}) as Partial<MessageStream<K, V>>;
   if (settings !== undefined && queue !== undefined) return;
-  const shown = Array.isArray(given) ? 'an array: call it for each stream' : shownValue(given);
   throw wrongArguments([
-    `${loop} takes a stream of createMessageStreams as its first argument, not ${shown}`,
+    `${loop} takes a stream of createMessageStreams as its first argument, not ${shownArgument(given)}`,
   ]);
+}
+
+function shownArgument(given: unknown): string {
+  if (isMap(given)) return 'a Map: call it for each stream in the lists of that Map';
+  return Array.isArray(given) ? 'an array: call it for each stream' : shownValue(given);
 }

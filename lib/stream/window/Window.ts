@@ -160,8 +160,8 @@ export class Window<K, V> implements UnfinishedWindow {
     return new ConnectorError(
       'WINDOW_UNFINISHED',
       `a window of ${this.#source.threadId} was not read exactly once to its end, so a new loop gets its messages ` +
-        'again. Await the reader in your function, and do not catch its errors. To finish a window early, call ' +
-        'window.end() and read on',
+        'again. Await the reader in your function, and do not catch its errors. A window cannot be read twice, so retry ' +
+        'a failed write with a new loop. To finish a window early, call window.end() and read on',
     );
   }
 }

@@ -38,7 +38,7 @@ export class WindowLoop<K, V> extends PullLoop<K, V, MessageBatch<K, V>> {
         try {
           await work(view, { signal });
         } catch (error) {
-          if (!signal.aborted) throw error;
+          if (!signal.aborted) throw this.#reported(window, error);
         }
         // As in `forEach`, the result of an interrupted call is ignored: it may have discarded its file and resolved.
         if (signal.aborted) this.#closeWindow();
@@ -138,6 +138,16 @@ export class WindowLoop<K, V> extends PullLoop<K, V, MessageBatch<K, V>> {
   async #nextWindow(): Promise<MessageWindow<K, V> | null> {
     const first = await this.next();
     return first.done === true ? null : (this.#window as Window<K, V>).present(first.value);
+  }
+
+  /** Counts and logs the error of a call. A program that retries with new loops could otherwise fail for ever in silence. */
+  #reported({ partitions }: Window<K, V>, error: unknown): unknown {
+    const { workFailures, logger } = this.source.settings;
+    workFailures.callFailed();
+    logger.warn(`forEachWindow ends, because its window of ${namesOf([...partitions])} has failed`, {
+      error,
+    });
+    return error;
   }
 
   #finish(window: Window<K, V>): void {

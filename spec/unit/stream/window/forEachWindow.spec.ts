@@ -102,11 +102,13 @@ describe('a window', () => {
   });
 
   it('comes again in a new loop if its call rejects', async () => {
-    const { stream, sink, a, b, processed, commits } = await opened();
+    const { stream, sink, a, b, processed, commits, warnings } = await opened();
     sink.last.window.end();
     sink.last.finish(DISK_FULL);
     expect([await sink.outcome, processed(), commits]).toEqual([DISK_FULL, [0, 0], []]);
     expect([a.fetch.offset, b.fetch.offset, stream.hasLoop, jest.getTimerCount()]).toEqual([0, 0, false, 0]);
+    expect(warnings).toEqual(['forEachWindow ends, because its window of orders/0, orders/1 has failed']);
+    expect(stream.settings.workFailures.totals.failedCalls).toBe(1);
   });
 
   it("is finished before the loop's signal ends the loop", async () => {
@@ -312,6 +314,7 @@ describe('forEachWindow refuses', () => {
   it.each<[string, (stream: unknown) => unknown[], RegExp]>([
     ['a missing stream', () => [undefined, work, MINUTE], /takes a stream .* not undefined/],
     ['a list of streams', (stream) => [[stream], work, MINUTE], /call it for each stream/],
+    ['a Map of streams', (stream) => [new Map([['t', [stream]]]), work, MINUTE], /not a Map/],
     ['options in place of the function', (stream) => [stream, MINUTE], /a function as its second argument/],
     ['a generator function', (stream) => [stream, async function* () {}, MINUTE], /plain or async function/],
     ['missing options', (stream) => [stream, work], /periodMs.* or until/],
