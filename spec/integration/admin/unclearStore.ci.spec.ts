@@ -36,22 +36,25 @@ it.each([
 );
 
 describe('for a ZooKeeper group with leftover offsets in Kafka', () => {
-  it.each(['delete-group'])('%s says how to keep the offsets in ZooKeeper', async (command) => {
-    await using cluster = await startCluster({ kafka: '3.9' });
-    await using group = await AdminGroup.on(cluster);
-    await group.commit([2, 2, 2], 'kafka');
-    await group.commit([9, 9, 9], 'zookeeper');
-    const line = `${command.replace('TOPIC', group.topic)} -b ${cluster.bootstrapServers} -G ${group.name}`;
-    expect(await zkconsumer(line)).toMatchObject({
-      code: 2,
-      stderr: withKeywords(
-        '--zookeeper … also deletes its offsets in ZooKeeper unless … (--offsets-storage) to kafka',
-      ),
-    });
-    await zkconsumer(`${line} --zookeeper ${cluster.zookeeperConnect} --offsets-storage kafka`);
-    expect(await group.offsets('kafka')).toEqual([-1, -1, -1]);
-    expect(await group.offsets('zookeeper')).toEqual([9, 9, 9]);
-  });
+  it.each(['delete-group', 'delete-offsets -t TOPIC --execute'])(
+    '%s says how to keep the offsets in ZooKeeper',
+    async (command) => {
+      await using cluster = await startCluster({ kafka: '3.9' });
+      await using group = await AdminGroup.on(cluster);
+      await group.commit([2, 2, 2], 'kafka');
+      await group.commit([9, 9, 9], 'zookeeper');
+      const line = `${command.replace('TOPIC', group.topic)} -b ${cluster.bootstrapServers} -G ${group.name}`;
+      expect(await zkconsumer(line)).toMatchObject({
+        code: 2,
+        stderr: withKeywords(
+          '--zookeeper … also deletes its offsets in ZooKeeper unless … (--offsets-storage) to kafka',
+        ),
+      });
+      await zkconsumer(`${line} --zookeeper ${cluster.zookeeperConnect} --offsets-storage kafka`);
+      expect(await group.offsets('kafka')).toEqual([-1, -1, -1]);
+      expect(await group.offsets('zookeeper')).toEqual([9, 9, 9]);
+    },
+  );
 
   it('delete-group does not guess the store for a restore', async () => {
     await using cluster = await startCluster({ kafka: '3.9' });
