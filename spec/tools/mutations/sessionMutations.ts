@@ -76,8 +76,8 @@ export const SESSION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'lib/consumption/AutomaticCommits.ts',
-        find: 'fetch.history === reader.history',
-        replace: 'true',
+        find: '({ hasPendingReset }) => !hasPendingReset',
+        replace: '() => true',
       },
     ],
     spec: afterLoss('stores no position in a part of the log that is known to be truncated'),
