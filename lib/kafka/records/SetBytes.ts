@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer';
 import { markAsUntransferable } from 'node:worker_threads';
 
 import { bufferOver } from '../compression/bufferOver';
+import { copyInto } from '../compression/copies';
 
 /**
  * How keys, values and headers are handed to the application:
@@ -167,7 +168,7 @@ export class SetBytes {
   #copy(at: number, sizeBytes: number): Buffer {
     const copy = Buffer.allocUnsafe(sizeBytes);
     const { bytes } = this;
-    if (sizeBytes > MAX_LOOP_BYTES) copy.set(this.lend(at, sizeBytes));
+    if (sizeBytes > MAX_LOOP_BYTES) copyInto(copy, this.lend(at, sizeBytes), 0);
     else for (let index = 0; index < sizeBytes; index++) copy[index] = bytes[at + index] ?? 0;
     return copy;
   }
