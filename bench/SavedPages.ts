@@ -24,7 +24,7 @@ const PAGES: Readonly<Record<Part, string | null>> = {
   metrics: 'costs',
   admin: 'costs',
   monitor: 'costs',
-  startup: null,
+  jobs: 'costs',
 };
 
 /** Returns the Markdown sections to save for one run of a benchmark, keyed by the name of the report in results/. */

@@ -16,9 +16,9 @@ export interface Cell {
   /**
    * What the workload tests. Clients read a filled topic with normal batches ('backlog'), two-message batches ('tiny'),
    * headers ('headers'), 1 MB messages ('large') or keyed messages ('keys'). The other kinds measure live traffic
-   * ('live'), seeks ('seeks'), module load time ('require') and CPU-heavy handlers ('work').
+   * ('live'), seeks ('seeks') and CPU-heavy handlers ('work').
    */
-  readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'require' | 'work';
+  readonly kind: 'backlog' | 'tiny' | 'headers' | 'large' | 'keys' | 'live' | 'seeks' | 'work';
   readonly kafka: KafkaVersion;
   readonly sizeBytes: number;
   readonly codec: Codec;
@@ -26,6 +26,8 @@ export interface Cell {
   readonly latencyMs: (typeof LATENCIES)[number];
   /** The number of messages that each client reads in one run. */
   readonly messages: number;
+  /** The number of headers of each message, up to four. Only set in cells of the kind 'headers'. */
+  readonly headers?: number;
   /** Messages per second that the producer writes. Only set in cells with live traffic. */
   readonly perSecond?: number;
   /** The number of warm-up messages that are sent before live traffic is measured. Default: `WARM_UP.messages`. */
@@ -51,7 +53,7 @@ export const TOPIC_KIND = {
   latencyMs: 0,
 } as const satisfies Partial<Cell>;
 
-function cell(kind: Cell['kind'], messages: number, changes: Partial<Cell> = {}): Cell {
+export function cell(kind: Cell['kind'], messages: number, changes: Partial<Cell> = {}): Cell {
   return { ...TOPIC_KIND, name: kind, kind, messages, ...changes };
 }
 
@@ -83,9 +85,8 @@ export const CELLS: readonly Cell[] = [
   // other cells write. Each live cell lasts a multiple of the 5 s commit interval, so that each run includes the same
   // number of commits.
   ...[12, 500].flatMap((partitions) => [live(partitions, 2000, 5), live(partitions, 100, 10)]),
-  cell('require', 1),
   ...byCodec('tiny', { kind: 'tiny' }, [2000, 400, 800, 800, 500]),
-  cell('headers', 1_500_000, { sizeBytes: 300 }),
+  cell('headers', 1_500_000, { sizeBytes: 300, headers: 4 }),
   cell('large', 1500, { sizeBytes: 1_000_000 }),
   cell('keys', 1_000_000, { partitions: 1 }),
   ...byCodec('backlog-100', {}, [5000, 3000, 4000, 4000, 3000]),
@@ -99,15 +100,14 @@ export const CELLS: readonly Cell[] = [
 ];
 
 /**
- * Whether the cell's name equals `start`, or begins with `start` and a hyphen. For example, "live-500" matches
+ * Whether the name of a cell or job equals `start`, or begins with `start` and a hyphen. For example, "live-500" matches
  * "live-500-100" and "live-500-2000".
  */
-export function isNamed({ name }: Cell, start: string): boolean {
+export function isNamed({ name }: Pick<Cell, 'name'>, start: string): boolean {
   return `${name}-`.startsWith(`${start}-`);
 }
 
 export function scaled(whole: Cell, percent: number): Cell {
-  if (whole.kind === 'require') return whole;
   const messages = Math.ceil((whole.messages * percent) / 100);
   return { ...whole, messages, ...(whole.kind === 'seeks' && { partitions: messages }) };
 }

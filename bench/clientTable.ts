@@ -9,13 +9,18 @@ interface Traits extends Manner {
   readonly program:
     | 'connector'
     | 'connectorWork'
+    | 'connectorJson'
+    | 'connectorSeek'
+    | 'connectorStart'
     | 'require'
     | 'java'
     | 'scala'
     | 'go'
     | 'confluent'
     | 'platformatic'
+    | 'platformaticJson'
     | 'kafkajs'
+    | 'kafkajsStart'
     | 'kafkaNode';
   /**
    * Whether the connector joins a ZooKeeper group or a coordinator group. Default: 'zookeeper' for workloads (cells) of
@@ -62,7 +67,6 @@ const BY_KEY = {
   kinds: ['keys'],
 } as const;
 const SEEKS = { program: 'connector', kinds: ['seeks'] } as const;
-const REQUIRE = { program: 'require', delivery: 'batches', kinds: ['require'] } as const;
 /**
  * kafkajs and kafka-node are measured only with codecs that need no native package. For kafkajs that includes snappy,
  * because kafkajs-snappy is plain JavaScript.
@@ -92,8 +96,6 @@ const CLIENTS = {
   'many-keys': { ...BY_KEY, title: 'distinct keys' },
   'seek-time': { ...SEEKS, title: 'seeks to a time', delivery: 'seekToTime' },
   'seek-offset': { ...SEEKS, title: 'seeks to offsets', delivery: 'seekToOffset' },
-  'require-connector': { ...REQUIRE, title: 'connector' },
-  'require-kafkajs': { ...REQUIRE, title: 'kafkajs', module: 'kafkajs' },
   'franz-go': { title: 'franz-go', program: 'go', delivery: 'batches', kinds: ALSO_LIVE },
   java: { title: 'KafkaConsumer (Java)', program: 'java', delivery: 'batches' },
   confluent: {
@@ -145,7 +147,20 @@ const TUNED_CLIENTS = {
   'kafkajs-tuned': { ...CLIENTS.kafkajs, title: `${CLIENTS.kafkajs.title}, tuned` },
 } satisfies Record<string, Traits>;
 
-const ALL_CLIENTS = { ...CLIENTS, ...WORK_CLIENTS, ...TUNED_CLIENTS };
+const OURS = { title: 'this package', delivery: 'messages', membership: 'coordinator' } as const;
+
+/** The clients of the "jobs" benchmark. They cannot be selected with --clients. */
+const JOB_CLIENTS = {
+  'connector-require': { ...OURS, program: 'require' },
+  'connector-start': { ...OURS, program: 'connectorStart' },
+  'connector-seek': { ...OURS, program: 'connectorSeek' },
+  'connector-json': { ...OURS, program: 'connectorJson', delivery: 'forEach' },
+  'kafkajs-require': { title: 'kafkajs', program: 'require', delivery: 'messages', module: 'kafkajs' },
+  'kafkajs-start': { title: 'kafkajs', program: 'kafkajsStart', delivery: 'messages' },
+  'platformatic-json': { ...CLIENTS.platformatic, program: 'platformaticJson' },
+} satisfies Record<string, Traits>;
+
+const ALL_CLIENTS = { ...CLIENTS, ...WORK_CLIENTS, ...TUNED_CLIENTS, ...JOB_CLIENTS };
 
 export type ClientName = keyof typeof ALL_CLIENTS;
 export const WORK_CLIENT_NAMES = Object.keys(WORK_CLIENTS) as readonly ClientName[];

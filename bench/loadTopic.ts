@@ -30,14 +30,14 @@ export interface LoadedTopic extends Contents {
 export async function loadTopic(
   cluster: TestCluster,
   javaClasspath: string,
-  { name, kind, sizeBytes, codec, partitions }: Cell,
+  { name, kind, sizeBytes, codec, partitions, headers = 0 }: Cell,
   messages: number,
   hasHotKey = false,
 ): Promise<LoadedTopic> {
   const topic = `bench-${name}-${Date.now().toString(36)}`;
   await cluster.createTopic(topic, { partitions: Math.min(partitions, PARTITION_STEP) });
   await growTopic(cluster, topic, PARTITION_STEP, partitions);
-  if (kind === 'live' || kind === 'require') return { topic, messages: 0, checksum: 0 };
+  if (kind === 'live') return { topic, messages: 0, checksum: 0 };
   const [broker] = cluster.brokers;
   if (broker === undefined) throw new Error('the cluster has no broker');
   const keys = hasHotKey ? 1 : kind === 'keys' || kind === 'headers' ? messages : 0;
@@ -51,6 +51,7 @@ export async function loadTopic(
     codec,
     keys,
     batchBytes,
+    headers,
   ];
   const loader = kind === 'headers' ? 'HeaderLoader' : 'Loader';
   const { stdout } = await run(...javaCommand(javaClasspath, loader, args), { timeout: LIMIT_MS });

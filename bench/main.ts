@@ -9,6 +9,8 @@ import { deploysReport } from './deploys/markdown';
 import { measureDeploys } from './deploys/measureDeploys';
 import { isRed } from './figures';
 import { frameOf, RESULTS, type Frame } from './frame';
+import { jobsReport } from './jobs/markdown';
+import { measureJobs } from './jobs/measureJobs';
 import { failsRun, verdictOf, type Check } from './limits';
 import { loadChecksOf } from './load/checks';
 import { loadReport } from './load/markdown';
@@ -36,7 +38,6 @@ import { measureAssignor } from './rebalance/measureAssignor';
 import { measureGroups } from './rebalance/measureGroups';
 import { rebalancePlanOf } from './rebalance/plan';
 import { hasRedRun, type CellResult, type Report } from './results';
-import { measureStartup, startupReport } from './startup';
 import { forEachCluster, withCluster } from './surroundings';
 import { compare } from './targets/compare';
 import { targetsReport } from './targets/markdown';
@@ -68,7 +69,7 @@ const MEASURE: Readonly<Record<Part, (options: BenchOptions, frame: Frame) => Pr
   metrics: reporting(measureMetrics, metricsReport),
   admin: reporting(measureAdmin, adminReport),
   monitor: reporting(measureMonitor, monitorReport),
-  startup: reporting(measureStartup, startupReport),
+  jobs: reporting((options) => measureJobs(options, log), jobsReport),
   peers: comparePeers,
 };
 
@@ -217,7 +218,7 @@ async function profileOne(options: BenchOptions, client: Client): Promise<number
  */
 function needsPeers({ parts, clients, isCompared, profile: profiled }: BenchOptions): boolean {
   const named = profiled === null ? clients : [profiled];
-  if (named === null) return isCompared || parts.includes('targets');
+  if (named === null) return isCompared || parts.includes('targets') || parts.includes('jobs');
   return named
     .map(clientNamed)
     .some(({ program, isOnNode24 }) => program !== 'connector' || isOnNode24 === true);

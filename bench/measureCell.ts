@@ -27,6 +27,7 @@ function jobFor(cluster: TestCluster, cell: Cell, client: Client, { topic }: Loa
     delivery: client.delivery,
     forEachOptions: client.forEachOptions,
     module: client.module,
+    idleMs: client.idleMs,
     settings: client.settings,
     streams: client.streams,
     isInThreads: client.isInThreads,

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { PREVIOUS_RELEASE } from '../spec/support/previousRelease';
 import { CELLS, isMainCell, isNamed, scaled, type Cell } from './cells';
 import { CLIENT_NAMES, type ClientName } from './clientTable';
+import { JOBS, type TimedJob } from './jobs/plan';
 import { PAIRED_CLIENTS, SHORT_CELLS, TOLERANCE } from './paired/plan';
 import { FRANZ_GO_ROUNDS } from './throughput/checks';
 import { clientsIn } from './throughput/plan';
@@ -20,7 +21,7 @@ export const PARTS = [
   'metrics',
   'admin',
   'monitor',
-  'startup',
+  'jobs',
 ] as const;
 /** The benchmarks that --compare runs, to compare this package with other Kafka clients. */
 export const COMPARISONS: readonly Part[] = ['peers', ...CELL_PARTS, 'threads', 'load'];
@@ -43,6 +44,8 @@ export interface BenchOptions {
   readonly cells: readonly Cell[];
   /** The workloads of the "regression" benchmark. */
   readonly pairedCells: readonly Cell[];
+  /** What the "jobs" benchmark times. */
+  readonly jobs: readonly TimedJob[];
   /** Scales each workload's message count (100 is full size). `cells` and `pairedCells` are already scaled. */
   readonly percent: number;
   /**
@@ -61,7 +64,7 @@ export interface BenchOptions {
   readonly isBuilt: boolean;
   /** The client to run under Node's CPU profiler (--profile), or null to run the benchmarks as usual. */
   readonly profile: ClientName | null;
-  /** The earlier commit that the benchmarks "regression", "admin" and "startup" use as their baseline. */
+  /** The earlier commit that the benchmarks "regression", "admin" and "jobs" use as their baseline. */
   readonly against: string;
 }
 
@@ -73,23 +76,27 @@ export const HELP = `Checks this package against its limits on real clusters, an
   --compare                          compare with other clients, which also needs Go; its parts: ${COMPARISONS.join(', ')}
   --cells NAMES                      only these cells; the start of a name, such as live-500, selects several
   --clients NAMES                    only these clients, but in every cell that they can read
+  --jobs NAMES                       only these jobs of the part "jobs"; the start of a name selects several
   --rounds N                         runs of each client in each cell (the default depends on the part)
   --percent N                        this share of the usual number of messages (default 100)
   --quick                            a quick check that everything works: one round, few messages, few cells
   --save                             write bench/results/ even for a partial run
   --no-build                         use the existing build
   --profile NAME                     profile one run of this client instead, in the first chosen cell that it can read
-  --against COMMIT                   run only "regression", against this commit
+  --against COMMIT                   run only "regression", or the jobs of --jobs, against this commit
   --help                             print this text
 
 Cells: ${CELLS.map(({ name }) => name).join(', ')}
 
 Clients: ${CLIENT_NAMES.join(', ')}
 
+Jobs: ${JOBS.map(({ name }) => name).join(', ')}
+
 "throughput" has the cells backlog and those with 2,000 live messages per second, "brokers" the cells old and distant,
 and "workloads" the rest. --cells and --clients apply to these three. "peers" tunes the other Node clients, and compares
 all clients in the two uncompressed backlogs, so "throughput" compares them there only with --clients. --quick leaves
-out the last six parts. "monitor" needs Chromium, and a broker with 10,000 partitions needs as many open files.
+out the last six parts. "monitor" needs Chromium, and "jobs" needs Go, kcat and bash. A broker with 10,000 partitions
+needs as many open files.
 
 A part fails if a figure is past its limit or could not be measured. A full run, or one with --save, rewrites the part's
 sections in bench/results/. Only --compare and --clients replace the figures of a comparison.
@@ -104,8 +111,7 @@ With --against, it also takes --cells (at their full size) and --clients, and sa
 export class UsageError extends Error {}
 
 const QUICK = {
-  cells:
-    'live-12-100,require,tiny-none,headers,large,keys,backlog-100-none,backlog-100-snappy,seeks,old-100-none',
+  cells: 'live-12-100,tiny-none,headers,large,keys,backlog-100-none,backlog-100-snappy,seeks,old-100-none',
   percent: 6,
   rounds: 1,
 } as const;
@@ -121,7 +127,8 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   const profile = chosen('--profile', values.profile, CLIENT_NAMES) ?? [];
   if (profile.length > 1) throw new UsageError('--profile takes one client');
   const filter = THROUGHPUT_OPTIONS.find((option) => values[option] !== undefined);
-  const cells = chosenCells(values.cells ?? (isQuick ? QUICK.cells : undefined));
+  const cells = named('--cells', values.cells ?? (isQuick ? QUICK.cells : undefined), CELLS);
+  const hasJobs = values.jobs !== undefined;
   const known = values.compare ? COMPARISONS : PARTS;
   const usual = isQuick && !values.compare ? QUICK_PARTS : known;
   const isCompared = values.compare || clients !== null;
@@ -131,11 +138,13 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   if (filtered.length === 0)
     throw new UsageError('These options leave no cell that one of the clients can read');
   const parts: readonly Part[] =
-    chosen('--part', values.part, known) ?? (filter === undefined ? usual : filtered);
+    chosen('--part', values.part, known) ?? (hasJobs ? ['jobs'] : filter === undefined ? usual : filtered);
+  if (hasJobs && !parts.includes('jobs')) throw new UsageError('--jobs applies only to the part "jobs"');
   const fixed = parts.find((part) => !CELL_PARTS.some((one) => one === part));
   if (filter !== undefined && fixed !== undefined)
     throw new UsageError(`--${filter} does not apply to the part "${fixed}"`);
-  const isWhole = !isQuick && !isPaired && (filter ?? values.rounds ?? values.percent) === undefined;
+  const isWhole =
+    !isQuick && !isPaired && (filter ?? values.jobs ?? values.rounds ?? values.percent) === undefined;
   const percent = wholeNumber('--percent', values.percent) ?? (isQuick ? QUICK.percent : 100);
   const rounds = wholeNumber('--rounds', values.rounds) ?? (isQuick ? QUICK.rounds : null);
   const hasFranzGo = (cell: Cell): boolean =>
@@ -145,9 +154,10 @@ export function readOptions(args: string[]): BenchOptions | 'help' {
   if (values.save && isTooShort && (parts.includes('peers') || cells.some(hasFranzGo)))
     throw new UsageError(`--save needs at least ${FRANZ_GO_ROUNDS} rounds for a comparison with franz-go`);
   return {
-    parts: isPaired ? ['regression'] : parts,
+    parts: isPaired && !hasJobs ? ['regression'] : parts,
     cells: cells.map((cell) => scaled(cell, percent)),
     pairedCells: (values.cells === undefined ? SHORT_CELLS : cells).map((cell) => scaled(cell, percent)),
+    jobs: named('--jobs', values.jobs, JOBS),
     percent,
     isCompared,
     rounds,
@@ -169,6 +179,7 @@ function parse(args: string[]) {
         compare: { type: 'boolean', default: false },
         cells: { type: 'string' },
         clients: { type: 'string' },
+        jobs: { type: 'string' },
         rounds: { type: 'string' },
         percent: { type: 'string' },
         quick: { type: 'boolean', default: false },
@@ -198,12 +209,17 @@ function chosen<T extends string | number>(
   return known.filter((one) => names.includes(String(one)));
 }
 
-function chosenCells(text: string | undefined): readonly Cell[] {
-  if (text === undefined) return CELLS;
+/** Parses a comma-separated list of names, or starts of names. Returns all of `known` if there is no list. */
+function named<T extends Pick<Cell, 'name'>>(
+  option: string,
+  text: string | undefined,
+  known: readonly T[],
+): readonly T[] {
+  if (text === undefined) return known;
   const names = text.split(',');
-  const wrong = names.find((name) => !CELLS.some((cell) => isNamed(cell, name)));
-  if (wrong !== undefined) throw new UsageError(`Unknown value "${wrong}" of --cells`);
-  return CELLS.filter((cell) => names.some((name) => isNamed(cell, name)));
+  const wrong = names.find((name) => !known.some((one) => isNamed(one, name)));
+  if (wrong !== undefined) throw new UsageError(`Unknown value "${wrong}" of ${option}`);
+  return known.filter((one) => names.some((name) => isNamed(one, name)));
 }
 
 function wholeNumber(option: string, text: string | undefined): number | undefined {

@@ -66,7 +66,7 @@ async function figuresOf(settings: RunSettings, signal: AbortSignal): Promise<Ru
 }
 
 function commandOf({ client, job, javaClasspath }: RunSettings): Command {
-  const { zookeeper, broker, topic, group, messages, streams = 1, steps } = job;
+  const { zookeeper, broker, topic, group, messages, streams = 1, steps, idleMs } = job;
   const args = [`${broker.host}:${broker.port}`, topic, group, String(messages)];
   switch (client.program) {
     case 'java':
@@ -74,6 +74,7 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
     case 'scala':
       return javaCommand(javaClasspath, 'ScalaClient', [zookeeper, topic, group, messages, streams, steps]);
     case 'go':
+      if (idleMs !== undefined) return [GO_CLIENT, [...args, `seek-after-${idleMs}`]];
       return [GO_CLIENT, [...args, job.isLive ? 'live' : 'backlog']];
     default:
       return nodeCommand(client.program, job, client.isOnNode24 ? NODE_24 : process.execPath, client.folder);
@@ -81,11 +82,18 @@ function commandOf({ client, job, javaClasspath }: RunSettings): Command {
 }
 
 /** Runs a client to its end, and parses the last line of its output. */
-async function reportOf(
+async function reportOf(command: Command, ended: AbortSignal, onOutput: () => void): Promise<ClientReport> {
+  const last = await lastLineOf(command, ended, onOutput);
+  if (!last.startsWith('{')) throw new Error('ended without a report');
+  return JSON.parse(last) as ClientReport;
+}
+
+/** Runs a command to its end, and returns the last line of its output. Rejects if the command fails or hangs. */
+export async function lastLineOf(
   [command, args]: Command,
-  ended: AbortSignal,
-  onOutput: () => void,
-): Promise<ClientReport> {
+  ended?: AbortSignal,
+  onOutput: () => void = () => undefined,
+): Promise<string> {
   const child = spawn(command, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
     signal: ended,
@@ -103,8 +111,7 @@ async function reportOf(
       child.on('error', reject);
       child.on('close', (code, signal) => resolve(signal ?? `exit code ${String(code)}`));
     });
-    const last = output.trim().split('\n').at(-1) ?? '';
-    if (how === 'exit code 0' && last.startsWith('{')) return JSON.parse(last) as ClientReport;
+    if (how === 'exit code 0') return output.trim().split('\n').at(-1) ?? '';
     if (how === 'SIGKILL') throw new Error(`not finished after ${LIMIT_MS / 1000} s`);
     throw new Error(`${how}: ${firstLine(errors)}`);
   } finally {

@@ -45,9 +45,14 @@ export class Measure {
 
   /** Counts a message and adds it to the checksum. Returns true once all expected messages have been counted. */
   add(value: Buffer | null): boolean {
-    if (this.messages === 0) this.begin();
     if (value === null) throw new Error('a message without a value');
-    this.#sum = (this.#sum + checksumOf(value)) | 0;
+    return this.addChecksum(checksumOf(value));
+  }
+
+  /** Like `add`, for a client that gets decoded values and so computes each message's checksum in another way. */
+  addChecksum(checksum: number): boolean {
+    if (this.messages === 0) this.begin();
+    this.#sum = (this.#sum + checksum) | 0;
     this.messages += 1;
     return this.messages >= this.#target;
   }

@@ -18,7 +18,9 @@ export interface Manner {
     | 'seekToTime';
   readonly forEachOptions?: Pick<ForEachOptions, 'concurrency' | 'order'> | undefined;
   /** The module whose load time clients/require.ts measures. Default: this package. */
-  readonly module?: string | undefined;
+  readonly module?: 'kafkajs' | undefined;
+  /** For a client that measures one seek: how long it waits at the end of the topic before it seeks. */
+  readonly idleMs?: number | undefined;
   /** For a third-party Node client, such as kafkajs: the settings that override its defaults. */
   readonly settings?: Settings | undefined;
   /** How many message streams connectorWork.ts or java/ScalaClient.java opens for the topic. Default: 1. */

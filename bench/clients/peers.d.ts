@@ -8,8 +8,15 @@ declare module 'kafkajs-snappy' {
 declare module '@platformatic/kafka' {
   import type { Readable } from 'node:stream';
 
+  export function jsonDeserializer(bytes: Buffer): unknown;
+
   export class Consumer {
-    constructor(options: { clientId: string; groupId: string; bootstrapBrokers: string[] });
+    constructor(options: {
+      clientId: string;
+      groupId: string;
+      bootstrapBrokers: string[];
+      deserializers?: { value: (bytes: Buffer) => unknown };
+    });
     consume(options: { topics: string[]; mode: 'earliest' }): Promise<Readable>;
   }
 }

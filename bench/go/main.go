@@ -1,5 +1,5 @@
 // Reads COUNT messages with franz-go and prints a report, like java/ConsumerClient.java.
-// Arguments: BROKER TOPIC GROUP COUNT backlog|live.
+// Arguments: BROKER TOPIC GROUP COUNT backlog|live|seek-after-MS.
 package main
 
 import (
@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -57,13 +58,32 @@ func (s *start) OnBrokerRead(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.D
 	}
 }
 
+// Passes each record to add until the report has counted count messages, and then stops the clock.
+func (r *report) read(client *kgo.Client, count int, add func(*kgo.Record), first *start) error {
+	for r.Messages < count {
+		fetches := client.PollFetches(context.Background())
+		if err := fetches.Err(); err != nil {
+			return err
+		}
+		fetches.EachRecord(add)
+	}
+	r.TookMs = time.Since(first.at).Seconds() * 1000
+	r.CpuMs = cpuMs()
+	r.SteadyCpuMs = r.CpuMs - first.cpuMs
+	r.MaxRssBytes = maxRssBytes()
+	return nil
+}
+
 func run(args []string) error {
 	if len(args) != 5 {
-		return errors.New("expected the arguments BROKER TOPIC GROUP COUNT backlog|live")
+		return errors.New("expected the arguments BROKER TOPIC GROUP COUNT backlog|live|seek-after-MS")
 	}
 	count, err := strconv.Atoi(args[3])
 	if err != nil {
 		return err
+	}
+	if idleMs, isSeek := strings.CutPrefix(args[4], "seek-after-"); isSeek {
+		return measureSeek(args[0], args[1], count, idleMs)
 	}
 	var first start
 	var result report
@@ -85,17 +105,9 @@ func run(args []string) error {
 		return err
 	}
 	defer client.Close()
-	for result.Messages < count {
-		fetches := client.PollFetches(context.Background())
-		if err := fetches.Err(); err != nil {
-			return err
-		}
-		fetches.EachRecord(add)
+	if err := result.read(client, count, add, &first); err != nil {
+		return err
 	}
-	result.TookMs = time.Since(first.at).Seconds() * 1000
-	result.CpuMs = cpuMs()
-	result.SteadyCpuMs = result.CpuMs - first.cpuMs
-	result.MaxRssBytes = maxRssBytes()
 	if live.isReading {
 		result.LatencyMs = live.percentiles()
 	}

@@ -22,7 +22,7 @@ const FETCH_BYTES = [64, 256, 1024, 4096].map((kib) => kib * 1024);
  * The commit interval for kafkajs and @platformatic/kafka. Without an interval, both clients commit after each fetch,
  * which penalizes small fetch sizes.
  */
-const COMMIT_MS = 5000;
+export const COMMIT_MS = 5000;
 
 export const NODE_PEERS: readonly NodePeer[] = [
   {

@@ -54,7 +54,6 @@ const PEER_RATIOS: readonly Comparison[] = [
     ]),
   ),
   { place: 'large', pair: ['connector-decoder', 'franz-go'], figure: 'processor time' },
-  { place: 'require', pair: ['require-connector', 'require-kafkajs'], figure: 'duration' },
 ];
 
 const appliesTo = ({ place }: Comparison, cell: Cell): boolean => cell.name === place;

@@ -33,7 +33,6 @@ const CELL_TEXTS = {
   large: 'Values of 1 MB',
   keys: "One partition, and `forEach` with `order: 'key'` and a concurrency of 100",
   seeks: 'Seeks 10,000 partitions back at once, and reads the only message of each again',
-  require: 'Only loads the package in a new process',
 };
 
 export function throughputReport(results: ThroughputFigures): Report {

@@ -7,7 +7,6 @@ import { clientsWithLimitIn, clientsWithRatioIn, FRANZ_GO_ROUNDS, MIN_ROUNDS } f
 function gateClientsIn(cell: Cell): ClientName[] {
   const limited = clientsWithLimitIn(cell);
   if (limited.length > 0) return limited;
-  if (cell.kind === 'require') return ['require-connector'];
   return [cell.kind === 'live' ? 'connector-await' : 'connector-batches'];
 }
 

@@ -50,7 +50,7 @@ describe('a page of results', () => {
     ['threads', false, ['gate']],
     ['admin', false, ['costs', 'gate']],
     ['regression', false, ['gate']],
-    ['startup', false, ['gate']],
+    ['jobs', false, ['costs', 'gate']],
   ] as const)('is written by "%s" (compared: %s) if it is one of %j', (part, isCompared, pages) => {
     expect([...savedSectionsOf(part, isCompared, FACTS, report(75)).keys()]).toEqual(pages);
   });

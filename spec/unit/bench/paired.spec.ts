@@ -167,7 +167,7 @@ it.each([
 
 it('a full run compares with the previous release', () => {
   const options = readOptions([]);
-  expect(options).toHaveProperty('parts', expect.arrayContaining(['regression', 'admin', 'startup']));
+  expect(options).toHaveProperty('parts', expect.arrayContaining(['regression', 'admin', 'jobs']));
   expect(options).toMatchObject({ against: PREVIOUS_RELEASE, rounds: null, isSaved: true });
 });
 

@@ -39,9 +39,7 @@ describe('the release gate', () => {
     const others = CELLS.filter((cell) => clientsIn(cell, gate).length * roundsIn(cell, gate) !== 1);
     expect(others.map(({ name }) => name)).toEqual(['keys', 'backlog-100-none', 'seeks']);
     const clients = CELLS.flatMap((cell) => clientsIn(cell, gate));
-    expect(clients.filter(({ program }) => program !== 'connector')).toMatchObject([
-      { name: 'require-connector' },
-    ]);
+    expect(clients.filter(({ program }) => program !== 'connector')).toEqual([]);
   });
 
   it('runs enough for a verdict on each limit', () => {
@@ -91,7 +89,7 @@ describe('the comparison with other clients', () => {
   });
 
   it('reports the ratios of the cells and clients that have run', () => {
-    const partial = CELLS.filter(({ kind }) => kind === 'large' || kind === 'require').map((cell) => ({
+    const partial = CELLS.filter(({ kind }) => kind === 'large' || kind === 'live').map((cell) => ({
       ...cell,
       clients: [resultOf(cell, 'connector-decoder', 1), resultOf(cell, 'franz-go', 1)],
     }));
