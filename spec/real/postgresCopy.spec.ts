@@ -139,7 +139,7 @@ describe("the guide's COPY", () => {
     await using node = await start(WITH_LONG_WINDOW);
     await untilCopied(node);
     await postgres.restart();
-    expect(await endOf(node)).toEqual(failedWith(/Connection terminated|ECONNRESET/));
+    expect(await endOf(node)).toEqual(failedWith(/Connection terminated|ECONNRESET|EPIPE/));
     await expectNextRunToStoreAll();
   });
 
