@@ -38,7 +38,7 @@ const started = (more: Partial<EntryOf<'started'>> = {}): Entry => ({
   hasListener: false,
   ...more,
 });
-const assigned = (atMs: number, position: number, more = { partition, thread }): Entry => ({
+const assigned = (atMs: number, position: number, more = { partition, thread }): EntryOf<'assigned'> => ({
   atMs,
   member,
   type: 'assigned',
@@ -166,6 +166,25 @@ const doneInDrain = (sinceMs: number): Lines => ({
   rebalance: [attempt(sinceMs), ...release(sinceMs, 3500), assigned(4000, 2)],
   stored: commit(3501, 2),
 });
+/** The member gives up on a JoinGroup after the rebalance timeout. It gets the partition back, and commits then. */
+const lostInRebalance = (atMs: number): Required<Case> => [
+  {
+    assigned: { ...assigned(0, 0), side: 'coordinator' },
+    join: {
+      atMs: 3500,
+      member,
+      type: 'join request',
+      owned: [partition],
+      sentMs: 1,
+      arrivedMs: 1,
+      isAbandoned: true,
+      isRefused: false,
+    },
+    lost: [{ atMs, member, type: 'lost', partitions: [partition] }, assigned(4000, 2)],
+    stored: commit(4001, 2),
+  },
+  { membership: 'coordinator', kafka: '0.9' },
+];
 
 function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
   const entries = Object.values({ ...CORRECT, ...changes }).flat();
@@ -239,6 +258,16 @@ const PAIRS: Record<string, [Rule, Case, Case]> = {
     'late commits follow',
     [doneInDrain(1099)],
     [{ ...doneInDrain(1099), call: commitOfConnector(500) }],
+  ],
+  'a window that is not committed, if a rebalance times out before the commit is due': [
+    'late commits follow',
+    lostInRebalance(3100),
+    lostInRebalance(3101),
+  ],
+  'the same if the loss has such a reason': [
+    'late commits follow',
+    lostInRebalance(3100),
+    [{ ...lostInRebalance(3100)[0], join: [] }, lostInRebalance(3100)[1]],
   ],
   'a refused seek until the call has ended': [
     'calls succeed',

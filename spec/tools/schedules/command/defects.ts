@@ -87,7 +87,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'a reset passes a window',
-    searchFrom: 19,
+    searchFrom: 496,
     rule: 'only processed messages are committed',
     edits: [
       {

@@ -16,7 +16,7 @@ import {
   type PartitionHistory,
 } from '../PartitionHistory';
 import type { RequestedCommit } from '../RequestedCommit';
-import { groupConvertedBackToClassic } from './lostPartitions';
+import { mayLosePartition } from './lostPartitions';
 import { hadFaultOrStall } from './measurement';
 import { refusedSeekBefore } from './repeats';
 
@@ -329,13 +329,14 @@ export const lateCommitMeetsFault = exception((history, { member }: Ownership, {
 );
 
 /**
- * Allows a late commit to be dropped if its member loses the partition before the commit's time is up, because the group
- * was converted back to the classic protocol. That needs no fault, and a member commits nothing after such a loss.
- * See "When the group converts back" in docs/rules/groups.md#switch-a-running-group.
+ * Allows a late commit to be dropped if its member loses the partition before the commit's time is up, and may lose it.
+ * That needs no fault of its own, as when the group's leader crashes, or the group is converted back to the classic
+ * protocol. A member commits nothing after such a loss.
+ * See docs/rules/delivery.md#lost-session.
  */
-export const lateCommitMeetsConversion = exception(
+export const lateCommitMeetsLoss = exception(
   (history, owner: Ownership, { toMs }: Period) =>
-    owner.end === 'lost' && owner.toMs <= toMs && groupConvertedBackToClassic(history, owner),
+    owner.end === 'lost' && owner.toMs <= toMs && mayLosePartition(history, owner),
 );
 
 /**
