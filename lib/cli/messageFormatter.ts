@@ -1,11 +1,12 @@
-import { isUtf8 } from 'node:buffer';
-
 import { excerpt } from '../common/excerpt';
 import { printable } from '../common/printable';
 import type { Message } from '../common/types';
+import { addEnvelope } from './jsonEnvelope';
 import { usageError, type Values } from './options';
+import { OutputBuffer } from './OutputBuffer';
 
-type Part = (message: Message) => Buffer;
+/** Adds one part of a message's output. */
+type Part = (out: OutputBuffer, message: Message) => void;
 
 const NULL = Buffer.from('NULL');
 const EMPTY = Buffer.alloc(0);
@@ -17,32 +18,40 @@ const ESCAPES = new Map([
 ]);
 
 /**
- * Formats messages as kcat does with the same options.
+ * Returns a function that adds messages to `out` as kcat formats them with the same options.
  *
  * @param isForTerminal - whether to escape control characters in messages. Pipes and files get the exact bytes.
  */
-export function messageFormatter(values: Values, isForTerminal: boolean): (message: Message) => Buffer[] {
-  if (values.json) {
-    if (values.format !== undefined) throw usageError('Give --json or --format, not both');
-    const end = unescaped(values.delimiter ?? '\n');
-    return (message) => [Buffer.from(printable(JSON.stringify(envelopeOf(message)))), end];
-  }
+export function messageFormatter(
+  values: Values,
+  isForTerminal: boolean,
+): (out: OutputBuffer, messages: readonly Message[]) => void {
+  const parts = values.json ? jsonParts(values) : formatParts(values, isForTerminal);
+  return (out, messages) => {
+    for (const message of messages) for (const part of parts) part(out, message);
+  };
+}
+
+function jsonParts({ format, delimiter = '\n' }: Values): Part[] {
+  if (format !== undefined) throw usageError('Give --json or --format, not both');
+  return [addEnvelope, literalPart(delimiter)];
+}
+
+function formatParts(values: Values, isForTerminal: boolean): Part[] {
   const tokens = tokensFor(
     values['print-null'] ? NULL : EMPTY,
-    isForTerminal ? escapeControls : (bytes) => bytes,
+    isForTerminal ? withControlsEscaped : (part) => part,
   );
-  const parts = (values.format ?? defaultFormat(values))
+  return (values.format ?? defaultFormat(values))
     .split(/(%.?)/su)
     .filter((text) => text !== '')
-    .map((text): Part => {
+    .map((text) => {
       const token = tokens.get(text);
       if (token !== undefined) return token;
       if (text.startsWith('%'))
         throw usageError(`--format: got ${excerpt(text)}; expected one of ${[...tokens.keys()].join(' ')}`);
-      const literal = unescaped(text);
-      return () => literal;
+      return literalPart(text);
     });
-  return (message) => parts.map((part) => part(message));
 }
 
 function defaultFormat({
@@ -55,62 +64,37 @@ function defaultFormat({
   return `${offset}${afterKey === undefined ? '' : `%k${literal(afterKey)}`}%s${literal(delimiter)}`;
 }
 
-function tokensFor(missing: Buffer, shown: (bytes: Buffer) => Buffer): ReadonlyMap<string, Part> {
-  const text = (value: string | number): Buffer => Buffer.from(String(value));
+/** @param shown - wraps the parts whose bytes a producer has chosen */
+function tokensFor(missing: Buffer, shown: (part: Part) => Part): ReadonlyMap<string, Part> {
   return new Map<string, Part>([
-    ['%s', ({ value }) => shown(value ?? missing)],
-    ['%S', ({ value }) => text(value?.length ?? -1)],
-    ['%R', ({ value }) => shown(int32(value?.length ?? -1))],
-    ['%k', ({ key }) => shown(key ?? missing)],
-    ['%K', ({ key }) => text(key?.length ?? -1)],
-    ['%t', ({ topic }) => text(topic)],
-    ['%p', ({ partition }) => text(partition)],
-    ['%o', ({ offset }) => text(offset)],
-    ['%T', ({ timestamp }) => text(timestamp ?? -1)],
-    [
-      '%h',
-      ({ headers }) =>
-        shown(
-          Buffer.concat(
-            headers.flatMap(({ key, value }, n) => [text(`${n > 0 ? ',' : ''}${key}=`), value ?? NULL]),
-          ),
-        ),
-    ],
-    ['%%', () => text('%')],
+    ['%s', shown((out, { value }) => out.bytes(value ?? missing))],
+    ['%S', (out, { value }) => out.number(value?.length ?? -1)],
+    ['%R', shown((out, { value }) => out.bytes(int32(value?.length ?? -1)))],
+    ['%k', shown((out, { key }) => out.bytes(key ?? missing))],
+    ['%K', (out, { key }) => out.number(key?.length ?? -1)],
+    ['%t', (out, { topic }) => out.text(topic)],
+    ['%p', (out, { partition }) => out.number(partition)],
+    ['%o', (out, { offset }) => out.number(offset)],
+    ['%T', (out, { timestamp }) => out.number(timestamp ?? -1)],
+    ['%h', shown(addHeaders)],
+    ['%%', (out) => out.text('%')],
   ]);
 }
 
-function envelopeOf({
-  topic,
-  partition,
-  offset,
-  timestamp,
-  timestampType,
-  headers,
-  key,
-  value,
-}: Message): object {
-  const text = (bytes: Buffer | null): string | null => bytes?.toString() ?? null;
-  const isBinary = (bytes: Buffer | null): boolean => bytes !== null && !isUtf8(bytes);
-  const base64 = (bytes: Buffer | null): string | null => bytes?.toString('base64') ?? null;
-  return {
-    topic,
-    partition,
-    offset,
-    tstype: timestampType === 'append' ? 'logappend' : (timestampType ?? 'unknown'),
-    ts: timestamp ?? -1,
-    // Headers are a flat list of alternating names and values rather than an object, because a name may occur more than
-    // once.
-    ...(headers.length > 0 && { headers: headers.flatMap((header) => [header.key, text(header.value)]) }),
-    key: text(key),
-    payload: text(value),
-    // The fields above are kcat's, and lose bytes that are not UTF-8.
-    ...(isBinary(key) && { key_base64: base64(key) }),
-    ...(isBinary(value) && { payload_base64: base64(value) }),
-    ...(headers.some((header) => isBinary(header.value)) && {
-      headers_base64: headers.flatMap((header) => [header.key, base64(header.value)]),
-    }),
-  };
+function addHeaders(out: OutputBuffer, { headers }: Message): void {
+  let before = '';
+  for (const { key, value } of headers) {
+    out.text(before);
+    out.text(key);
+    out.text('=');
+    out.bytes(value ?? NULL);
+    before = ',';
+  }
+}
+
+function literalPart(text: string): Part {
+  const literal = unescaped(text);
+  return (out) => out.bytes(literal);
 }
 
 function unescaped(text: string): Buffer {
@@ -121,8 +105,17 @@ function unescaped(text: string): Buffer {
   return Buffer.concat(pieces);
 }
 
-function escapeControls(bytes: Buffer): Buffer {
-  return Buffer.from(bytes.toString().replace(/[^\n\t]+/g, printable));
+function withControlsEscaped(part: Part): Part {
+  const raw = new OutputBuffer();
+  return (out, message) => {
+    part(raw, message);
+    out.text(
+      raw
+        .take()
+        .toString()
+        .replace(/[^\n\t]+/g, printable),
+    );
+  };
 }
 
 function int32(value: number): Buffer {

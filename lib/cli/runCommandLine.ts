@@ -54,18 +54,25 @@ const JVM_COMMANDS = new Map([
   ['--delete', 'delete-group'],
 ]);
 
-/** Runs `zkconsumer`, and resolves with its exit code. */
+/**
+ * Runs `zkconsumer`, and resolves with its exit code.
+ *
+ * @param onCommand - called with the command's name, once the arguments are parsed and before the command runs
+ */
 export async function runCommandLine(
   args: readonly string[],
   streams: Streams,
   signal: AbortSignal,
+  onCommand: (name: string) => void = () => undefined,
 ): Promise<number> {
   const terminal = new Terminal(streams);
   try {
     // Abort the command if the reader of standard output closes the pipe, so that `--watch` does not run forever.
     // Apart from `--watch` and `monitor`, a command has finished its work by the time it prints text, so the abort does
     // not change its exit code.
-    return await untilAnyAborted([signal, terminal.closedPipe], (ending) => run(args, terminal, ending));
+    return await untilAnyAborted([signal, terminal.closedPipe], (ending) =>
+      run(args, terminal, ending, onCommand),
+    );
   } catch (error) {
     if (signal.aborted && error === signal.reason) return EXIT.interrupted;
     if (ConnectorError.is(error) && error.code === 'CONFIG_INVALID') {
@@ -80,7 +87,12 @@ export async function runCommandLine(
   }
 }
 
-async function run(args: readonly string[], terminal: Terminal, signal: AbortSignal): Promise<number> {
+async function run(
+  args: readonly string[],
+  terminal: Terminal,
+  signal: AbortSignal,
+  onCommand: (name: string) => void,
+): Promise<number> {
   for (const [option, name] of JVM_COMMANDS) {
     if (args.includes(option))
       throw usageError(`${option} is a command here: zkconsumer ${name} [option]...`);
@@ -115,6 +127,7 @@ async function run(args: readonly string[], terminal: Terminal, signal: AbortSig
   const unsupported = Object.keys(values).find((option) => !known.includes(option));
   if (unsupported !== undefined) throw usageError(`${name} has no option --${unsupported}`);
 
+  onCommand(name);
   const settings = await settingsOf(values);
   const limit = values.timeout !== undefined && { timeoutMs: wholeNumber('timeout', values.timeout, 100) };
   const admin: Invocation['admin'] = (options) =>

@@ -2,6 +2,7 @@ import { Writable } from 'node:stream';
 
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
+import { flipped } from '../../support/flipped';
 import { waitFor } from '../../support/waitFor';
 import { containing, startZkconsumer, zkconsumer, zkconsumerWith } from '../../support/zkconsumer';
 
@@ -58,6 +59,35 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
     await waitFor(() => running.stdout !== '', { description: 'the first message' });
     fill(cluster, 2, 'klmn');
     expect([await running.exited, running.stdout]).toEqual([0, 'd\nn\n']);
+  });
+
+  it('writes whole batches with -c, and cuts the last one', async () => {
+    const writes: string[] = [];
+    const stdout = new Writable({
+      write(data: Buffer, _encoding, done) {
+        writes.push(String(data));
+        done();
+      },
+    });
+    const { code } = await zkconsumer(`${consume} -p 0 -o beginning -c 3`, { stdout });
+    expect([code, writes]).toEqual([0, ['a\nb\nc\n']]);
+  });
+
+  it('prints each topic intact while a write for another one is waiting', async () => {
+    cluster.createTopic('payments');
+    cluster.produce('payments', ['p', 'q', 'r']);
+    let printed = '';
+    const stdout: Writable = new Writable({
+      write(data: Buffer, _encoding, done) {
+        const isReady = (): boolean => printed !== '' || stdout.writableLength > data.length;
+        void waitFor(isReady, { description: 'the write for the other topic' }).then(() => {
+          printed += String(data);
+          done();
+        }, done);
+      },
+    });
+    const { code } = await zkconsumer(`${consume},payments -p 0 -e`, { stdout });
+    expect([code, sorted(printed)]).toEqual([0, 'abcdpqr']);
   });
 
   it('ignores what the file says about a group', async () => {
@@ -154,5 +184,18 @@ describe('zkconsumer consume without --group', () => {
     await using cluster = await startCluster({ kafka: '3.9' });
     const printed = await zkconsumer(`consume -b ${cluster.bootstrapServers} -t orders ${options}`);
     expect(printed).toMatchObject({ code: 2, stderr: containing(text) });
+  });
+});
+
+it('-c succeeds if the message after its last one is damaged', async () => {
+  await using cluster = await startCluster({ kafka: '3.9', topics: { orders: 1 }, taps: true });
+  for (const value of ['a', 'b', 'to-be-damaged']) cluster.produce('orders', [value]);
+  cluster.taps.of(1).tamper = (response) => flipped(response, 'to-be-damaged');
+  const consume = `consume -b ${cluster.bootstrapServers} -t orders -o beginning`;
+  expect(await zkconsumer(`${consume} -c 2`)).toEqual({ code: 0, stdout: 'a\nb\n', stderr: '' });
+  expect(await zkconsumer(`${consume} -c 3`)).toEqual({
+    code: 1,
+    stdout: 'a\nb\n',
+    stderr: containing('MESSAGE_CORRUPT'),
   });
 });
