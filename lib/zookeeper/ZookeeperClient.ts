@@ -1,14 +1,5 @@
-import {
-  ACL,
-  createClient,
-  CreateMode,
-  Exception,
-  Id,
-  Permission,
-  type Client,
-  type Event,
-  type Stat,
-} from 'node-zookeeper-client';
+import type * as Library from 'node-zookeeper-client';
+import type { ACL, Client, Event, Stat } from 'node-zookeeper-client';
 
 import type { Deadline } from '../common/Deadline';
 import { errorText } from '../common/errorText';
@@ -61,12 +52,23 @@ const MAX_PAUSE_MS = 400;
  */
 const CLOSE_RESPONSE_TIMEOUT_MS = 1_000;
 
-const ACLS: Readonly<Record<ZnodeAccess, ACL[]>> = {
-  open: [new ACL(Permission.ALL, new Id('world', 'anyone'))],
+/**
+ * Loads node-zookeeper-client on demand, so that a program without ZooKeeper does not wait for it. The first call comes
+ * from the client's constructor, before the timeout for connecting starts. `loadSocketSource` explains the `require`.
+ */
+function library(): typeof Library {
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  return require('node-zookeeper-client') as typeof Library;
+}
+
+function aclsFor(access: ZnodeAccess): ACL[] {
+  const { ACL: Acl, Id, Permission } = library();
+  const anyone = new Id('world', 'anyone');
+  if (access === 'open') return [new Acl(Permission.ALL, anyone)];
   // The ACL that Kafka uses with `zookeeper.set.acl`: all rights for this session's identities, read access for
   // everyone.
-  creator: [new ACL(Permission.ALL, new Id('auth', '')), new ACL(Permission.READ, new Id('world', 'anyone'))],
-};
+  return [new Acl(Permission.ALL, new Id('auth', '')), new Acl(Permission.READ, anyone)];
+}
 
 /** The result types that a successful `recreate` transaction returns: delete (2), then create (1). */
 const RECREATE_RESULTS = '2,1';
@@ -127,6 +129,7 @@ export class ZookeeperClient {
 
   constructor(options: ZookeeperClientOptions) {
     this.#options = options;
+    const { createClient, Exception } = library();
     tolerateUnknownCodes(Exception);
     this.#client = createClient(options.servers + options.chroot, {
       sessionTimeout: options.sessionTimeoutMs,
@@ -273,8 +276,9 @@ export class ZookeeperClient {
     access: ZnodeAccess,
     deadline: Deadline,
   ): Promise<unknown> {
+    const { CreateMode } = library();
     const mode = kind === 'ephemeral' ? CreateMode.EPHEMERAL : CreateMode.PERSISTENT;
-    const acls = ACLS[access];
+    const acls = aclsFor(access);
     return this.#request(deadline, (callback) =>
       data === null
         ? this.#client.create(path, acls, mode, callback)
@@ -296,7 +300,7 @@ export class ZookeeperClient {
       this.#client
         .transaction()
         .remove(path, -1)
-        .create(path, data, ACLS[access], CreateMode.EPHEMERAL)
+        .create(path, data, aclsFor(access), library().CreateMode.EPHEMERAL)
         .commit((error, results: readonly { readonly type: number }[]) => {
           // Check the results, because node-zookeeper-client reports success for any response without an error, even if
           // the response has no results.
