@@ -107,8 +107,7 @@ export function registerMetrics(connector: ZookeeperConsumerConnector, registry:
   const source: Source = {
     labels: { group: groupId, consumer_id: consumerId },
     read: () => ({ ...connector.metrics(), 'health-problems': connector.health().problems.length }),
-    // A connector from an earlier copy of this package lacks the method, and must not fail the whole scrape.
-    topicLags: () => (hasMethod(connector, 'topicLags') ? connector.topicLags() : new Map()),
+    topicLags: () => connector.topicLags(),
   };
   for (const [key, help] of Object.entries(HELP)) {
     const created = new ConnectorMetric(key, help);

@@ -202,12 +202,6 @@ describe('registerMetrics', () => {
     expect(await lags()).toEqual([]);
   });
 
-  it('serves the other metrics of a connector from a release without the lag of each topic', async () => {
-    const registry = new Registry();
-    registerMetrics(Object.assign(idle('g'), { topicLags: undefined }), registry);
-    expect(await registry.metrics()).toContain('kafka_consumer_records_lag_sum{group="g"');
-  });
-
   it('works with OpenMetrics and default labels', async () => {
     const registry = new Registry<OpenMetricsContentType>();
     registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
