@@ -84,7 +84,7 @@ export function commitIntervals(texts: readonly string[]): ReadonlyMap<string, n
   const intervals = new Map<string, number>();
   for (const text of texts) {
     // A group's name may contain `=`, but a duration never does.
-    const [, group, duration] = /^(.+)=([^=]*)$/s.exec(text) ?? [];
+    const [, group, duration] = /^(.+?)\s*=([^=]*)$/s.exec(text) ?? [];
     if (group === undefined || duration === undefined)
       throw invalidValue('commit-interval', text, 'GROUP=DURATION, such as orders-export=1h');
     const ms = Math.ceil(durationIn(duration) ?? 0);
@@ -92,7 +92,7 @@ export function commitIntervals(texts: readonly string[]): ReadonlyMap<string, n
       throw invalidValue(
         'commit-interval',
         text,
-        'a duration above 0 after the last "=", such as 90s, 1h or PT1H',
+        'a duration above 0 after the last "=", in whole numbers with lower-case units, such as 90s, 1h30m or PT1H',
       );
     if ((intervals.get(group) ?? ms) !== ms)
       throw usageError(`--commit-interval: group ${excerpt(group)} is given two different intervals`);

@@ -194,7 +194,7 @@ describe('with -b alone on KRaft brokers', () => {
     });
     expect(await run('delete-group -G g')).toMatchObject({
       code: 0,
-      stderr: withKeywords('Warning … only stores its offsets in Kafka … --zookeeper'),
+      stderr: withKeywords('Warning … only stores its offsets in Kafka … --zookeeper … also deletes'),
     });
   });
 
