@@ -375,6 +375,20 @@ describe('the checker of schedules with windows', () => {
     expect(brokenRules(...wrong)).toContain(rule);
   });
 
+  it('expects a commit to include a seek that has passed an interrupted window, but not that window itself', () => {
+    const committed = {
+      ...interrupted(3500),
+      start: [],
+      call: [...commitOfConnector(4500), commit(4501, 2)],
+    };
+    expect(
+      brokenRules({ ...committed, seek: seek(4400, null), again: [], secondEnd: [], stored: [] }, MANUAL),
+    ).not.toContain('commits are stored');
+    expect(brokenRules({ ...committed, seek: seek(4400, 'STREAM_BUSY: why'), stored: [] }, MANUAL)).toContain(
+      'commits are stored',
+    );
+  });
+
   it('accepts an early end if the member is killed during a rebalance, but not after one', () => {
     const killed: Lines = {
       ...EARLY,

@@ -1,7 +1,7 @@
 import type { EntryOf, History, Period } from './History';
 import { lateCommitsOf } from './lateCommits';
-import { isDeclaredDone, loopItemsOf } from './LoopItem';
-import { partitionsOf, rangeOf, windowsOf } from './Window';
+import { isDeclaredDone, loopItemsOf, type CommitEntry } from './LoopItem';
+import { partitionsOf, rangeOf, windowsOf, type Window } from './Window';
 
 /** A seek or commit that lasts longer than this counts as slow. On a fast network, its requests take far less time. */
 export const CALL_LIMIT_MS = 350;
@@ -84,12 +84,39 @@ function positionsBeforeUnfinished(history: History): Map<EntryOf<'call'>, Recor
   for (const window of windowsOf(history)) {
     for (const call of window.commitsDuring) {
       for (const partition of partitionsOf(window)) {
-        const range = rangeOf(window, partition, call.atMs);
-        const position = call.request.positions[partition] ?? -1;
-        if (range !== undefined && position > range.from && position <= range.to)
-          lowered.set(call, { ...lowered.get(call), [partition]: range.from });
+        const from = startOfIncluded(history, window, call, partition);
+        if (from !== undefined) lowered.set(call, { ...lowered.get(call), [partition]: from });
       }
     }
   }
   return lowered;
+}
+
+/**
+ * Returns the window's first offset in the partition, if the call's position includes the window. After an interruption,
+ * the partition may have come back at another position, or a seek may have moved it.
+ */
+function startOfIncluded(
+  history: History,
+  window: Window,
+  call: CommitEntry,
+  partition: string,
+): number | undefined {
+  const { member, interruptedMs } = window;
+  const range = rangeOf(window, partition, call.atMs);
+  const position = call.request.positions[partition] ?? -1;
+  if (range === undefined || position <= range.from || position > range.to) return undefined;
+  if (call.atMs <= interruptedMs) return range.from;
+  const resolved = history
+    .of(member, 'call ended')
+    .flatMap(({ id, error, atMs }) =>
+      error === null && atMs > interruptedMs && atMs <= call.atMs ? id : [],
+    );
+  const hasSought = history
+    .of(member, 'call')
+    .some(
+      ({ id, request }) =>
+        request.kind === 'seek' && request.partition === partition && resolved.includes(id),
+    );
+  return position === range.to && !hasSought ? range.from : undefined;
 }
