@@ -45,7 +45,8 @@ export const HELP = `Plays random faults against a consumer group, and checks wh
   --parallel N   how many seeds to play at once (default: the number of cores)
   --trace        also saves the traces of seeds that pass
   --situations   prints how often the seeds have reached each situation, and needed each exception of the checker
-  --commit REF   lets the members run the package of another Git commit, to see that a bug of that time is found
+  --commit REF   lets the members run the package of another Git commit, to see that a bug of that time is found.
+                 If that package has no forEachWindow, the seeds with windows are left out
   --defect NAME  puts a bug into the package, to see that it is found:
 ${DEFECTS.map(({ name }) => `                   "${name}"`).join('\n')}
   --help         prints this text
@@ -96,14 +97,20 @@ export function readOptions(args: string[]): Options | 'help' {
   const { first, step } = series ? SERIES[series] : ALL_SEEDS;
   const from = first + Math.ceil(((numberOf('seed', LARGEST_SEED) ?? 1) - first) / step) * step;
   const count = numberOf('seeds', MAX_SEEDS) ?? (values.seed === undefined ? DEFAULT_SEEDS[cluster] : 1);
+  const commit = values.commit === undefined ? undefined : hashOf(values.commit);
+  const wanted = values.windows ? seedsWithWindows(from, count, step) : seedRange(from, count, step);
+  const seeds =
+    commit === undefined || hasForEachWindow(commit) ? wanted : wanted.filter((seed) => !hasWindows(seed));
+  if (seeds.length === 0)
+    throw new Error(`These seeds need forEachWindow, which commit ${commit} does not have`);
   return {
     cluster,
-    seeds: values.windows ? seedsWithWindows(from, count, step) : seedRange(from, count, step),
+    seeds,
     parallel: numberOf('parallel', MAX_PARALLEL) ?? availableParallelism(),
     keepsTraces: values.trace,
     printsSituations: values.situations,
     countsExceptions: values.situations,
-    commit: values.commit === undefined ? undefined : hashOf(values.commit),
+    commit,
     defect,
   };
 }
@@ -112,6 +119,13 @@ function seedsWithWindows(from: number, count: number, step: number): number[] {
   const seeds: number[] = [];
   for (let seed = from; seeds.length < count; seed += step) if (hasWindows(seed)) seeds.push(seed);
   return seeds;
+}
+
+function hasForEachWindow(commit: string): boolean {
+  return (
+    spawnSync('git', ['grep', '--quiet', 'forEachWindow', commit, '--', 'lib/index.ts'], { cwd: ROOT })
+      .status === 0
+  );
 }
 
 function hashOf(ref: string): string {

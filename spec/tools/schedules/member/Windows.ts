@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { ConnectorError, forEachWindow, type LoopOptions, type MessageWindow } from '../../../../lib';
+// With `--commit`, the package may have no `forEachWindow`, and a named import of it could not be bundled.
+import * as lib from '../../../../lib';
+import { ConnectorError, type LoopOptions, type MessageWindow } from '../../../../lib';
 import { delay } from '../../../../lib/common/delay';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import { nowMs, type Handled, type WindowStep } from '../check/History';
@@ -74,7 +76,7 @@ export class Windows {
       }
     };
     try {
-      await forEachWindow(stream, work, { ...options, ...(periodMs !== undefined && { periodMs }) });
+      await lib.forEachWindow(stream, work, { ...options, ...(periodMs !== undefined && { periodMs }) });
     } catch (error) {
       if (calls.failed === null || !isCausedBy(calls.failed, error)) throw error;
       return calls.failed;
