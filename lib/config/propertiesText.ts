@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 
-import { Properties } from 'properties-file/parser';
+import type * as Parser from 'properties-file/parser';
 
 import { isSecretProperty, looksStray, shownName } from './misplacedSecrets';
 import { isKnownName, MAX_WARNINGS } from './propertyNames';
@@ -134,7 +134,10 @@ function isRefused(text: string): boolean {
   }
 }
 
-function propertiesOf(text: string): ReturnType<Properties['getProperties']> {
+function propertiesOf(text: string): ReturnType<Parser.Properties['getProperties']> {
+  // The parser is loaded on demand, because most programs read no properties file.
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  const { Properties } = require('properties-file/parser') as typeof Parser;
   return new Properties(text).getProperties();
 }
 
