@@ -63,11 +63,17 @@ export class BrokerPool {
    * Kafka 0.9, and no longer allows extra time for detecting that version (`MIN_OLD_BROKER_MS`).
    */
   #hasNewBroker = false;
+  #connectMs = 0;
   /** The error that the pool was closed with, or null while it is open. */
   #closedBy: Error | null = null;
 
   constructor(options: BrokerPoolOptions) {
     this.#options = options;
+  }
+
+  /** How long the latest new connection took to open, including its login. */
+  get connectMs(): number {
+    return this.#connectMs;
   }
 
   /** Returns true if a usable shared connection to this broker is already open. */
@@ -131,7 +137,9 @@ export class BrokerPool {
       this.#spare.delete(spare);
       return spare;
     }
+    const startedMs = performance.now();
     const connection = await this.#options.connect(broker, signal);
+    this.#connectMs = performance.now() - startedMs;
     if (this.#closedBy !== null) connection.close();
     this.#assertOpen();
     this.#hasNewBroker ||= !mayCreateTopics(connection.versions);

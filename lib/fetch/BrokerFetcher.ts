@@ -15,6 +15,7 @@ import type { MemoryBudget } from '../stream/memory/MemoryBudget';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { BrokerLink } from './BrokerLink';
 import { EndOfLogProbe } from './EndOfLogProbe';
+import { FetchCanceller } from './FetchCanceller';
 import { fetchFailure, isUnauthorized, mayBeDeleted, type Failures } from './fetchErrors';
 import { FetcherPartitions, type AssignedPartition, type FetchChoice } from './FetcherPartitions';
 import { FetchPositions } from './FetchPositions';
@@ -117,6 +118,7 @@ export class BrokerFetcher {
   readonly #reader: ResponseReader;
   readonly #endProbe: EndOfLogProbe;
   readonly #timing: FetchTiming;
+  readonly #canceller: FetchCanceller;
   /** Decides how many bytes each fetch requests. Null until the Fetch version is known. */
   #pace: FetchPace | null = null;
   /**
@@ -155,7 +157,9 @@ export class BrokerFetcher {
       onRead,
     });
     this.#endProbe = new EndOfLogProbe(this.#context, this.#partitions);
-    this.#timing = new FetchTiming(context.config['fetch.wait.max.ms']);
+    const fullWaitMs = context.config['fetch.wait.max.ms'];
+    this.#timing = new FetchTiming(fullWaitMs);
+    this.#canceller = new FetchCanceller(this.#partitions, settings.pool, fullWaitMs);
   }
 
   /**
@@ -195,7 +199,8 @@ export class BrokerFetcher {
 
   /** Wakes the fetch loop. Called when a queue has free space, or when the state of the given partition has changed. */
   wake(changed?: PartitionTopicInfo): void {
-    if (changed !== undefined) this.#partitions.activate(changed);
+    const assigned = changed && this.#partitions.activate(changed);
+    if (assigned !== undefined) this.#canceller.onChange(assigned);
     this.#timing.onSpace();
     this.#wakeup.wake();
   }
@@ -211,7 +216,7 @@ export class BrokerFetcher {
     let link: BrokerLink | undefined;
     try {
       while (!signal.aborted && !this.#partitions.isEmpty) {
-        // Reconnect if necessary. Brokers close connections that are idle for long, for example during a pause.
+        // Reconnect after a cancelled fetch, or if the connection was closed as idle, for example during a pause.
         if (link === undefined || link.connection.closed) link = await this.#connect();
         await this.#round(link);
       }
@@ -285,11 +290,18 @@ export class BrokerFetcher {
     const content =
       probe === null ? session.contentFor(active, requested) : withoutSession(requested, version);
     if (probe === null && session.isOpen) partitions.deactivateQuiet();
-    const waitMs = probe === null ? this.#timing.waitMs(leftOut) : SHORT_WAIT_MS;
+    const waitMs =
+      probe === null ? this.#canceller.limitWait(content, this.#timing.waitMs(leftOut)) : SHORT_WAIT_MS;
     const startedMs = performance.now();
     const response = await this.#fetch(link, content, choice, pace, waitMs);
     this.#pending?.end();
     this.#pending = null;
+    if (response === null) {
+      partitions.settle();
+      // The broker may have responded, and would not repeat that response's watermarks in the same fetch session.
+      session.restart();
+      return;
+    }
     const isRepairable = probe === null && session.advance(response);
     if (response.errorCode !== NONE && !isRepairable) throw fetchFailure(response.errorCode, this.#broker);
     const tookMs = performance.now() - startedMs;
@@ -347,18 +359,20 @@ export class BrokerFetcher {
     return topics.some(({ id }) => id === null) ? LAST_BY_NAME : Infinity;
   }
 
+  /** Sends a fetch. Resolves with null if it is cancelled for a seek. */
   #fetch(
     link: BrokerLink,
-    { partitions, session, topicNames, maxVersion }: FetchContent,
+    content: FetchContent,
     { enoughBytes }: FetchChoice,
     { limitBytes }: FetchPace,
     maxWaitMs: number,
-  ): Promise<FetchResponse> {
+  ): Promise<FetchResponse | null> {
     const { config } = this.#context;
+    const { partitions, session, topicNames, maxVersion } = content;
     const { onSilent, onSlow } = this.#settings;
     const followsSilence = this.#wasSilent;
     this.#wasSilent = false;
-    this.#pending = new PendingFetch(config['fetch.wait.max.ms'], {
+    const pending = new PendingFetch(config['fetch.wait.max.ms'], {
       onSilent: () => {
         // Older brokers enforce quotas by staying silent.
         if (!this.isReceiving && holdsBack(link.fetchVersion(maxVersion))) return;
@@ -367,7 +381,8 @@ export class BrokerFetcher {
       },
       onSlow: () => onSlow(this.#broker),
     });
-    return link.fetch(
+    this.#pending = pending;
+    const response = link.fetch(
       {
         // List the fields instead of spreading the object. Adding fields to a spread object is slow, and with live
         // traffic there may be one fetch per message.
@@ -381,9 +396,10 @@ export class BrokerFetcher {
         isolationLevel: config['isolation.level'],
         rack: config['client.rack'] ?? '',
       },
-      { allocate: this.#buffers.allocate, onProgress: this.#pending.progress },
+      { allocate: this.#buffers.allocate, onProgress: pending.progress },
       () => this.#settings.onThrottled(this.#broker),
     );
+    return this.#canceller.watch({ content, maxWaitMs, pending, connection: link.connection }, response);
   }
 
   /**

@@ -140,8 +140,13 @@ export class FetchSession {
   restartIfOutdated(active: readonly AssignedPartition[], version: number): void {
     const isReassigned = (one: AssignedPartition): boolean =>
       (this.#sent.get(one.key)?.assigned ?? one) !== one;
-    if (version !== this.#version || active.some(isReassigned)) this.#epoch = FULL;
+    if (version !== this.#version || active.some(isReassigned)) this.restart();
     this.#version = version;
+  }
+
+  /** Makes the next request close the fetch session, and start a new one. */
+  restart(): void {
+    this.#epoch = FULL;
   }
 
   /** Makes the next request remove the partition with this key from the fetch session. */
@@ -213,6 +218,11 @@ export class FetchSession {
     if (topic.partitionCount === 0) this.#topics.delete(leader.topic);
     else this.#topics.set(leader.topic, topic);
   }
+}
+
+/** Returns true if the fetch asks the broker for a new fetch session. */
+export function opensSession({ session }: FetchContent): boolean {
+  return session?.epoch === FULL;
 }
 
 /**

@@ -250,7 +250,8 @@ export class FetcherPartitions {
   }
 }
 
-function isHalted({ isFetchPaused, failure, fetch }: PartitionTopicInfo): boolean {
+/** Returns true if the partition is not fetched, however much space it has. */
+export function isHalted({ isFetchPaused, failure, fetch }: PartitionTopicInfo): boolean {
   return isFetchPaused || failure !== null || fetch.endsInDamage;
 }
 

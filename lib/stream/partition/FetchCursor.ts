@@ -26,6 +26,7 @@ export class FetchCursor {
   #endsInDamage = false;
   #highWatermark = -1;
   #readableEnd = -1;
+  #isSought = false;
   #isSoughtAhead = false;
 
   constructor(history: LogHistory, sizeBytes: number) {
@@ -53,6 +54,11 @@ export class FetchCursor {
 
   get status(): FetchStatus {
     return this.#status;
+  }
+
+  /** True if the application has chosen the fetch offset while reading, and no leader has accepted it yet. */
+  get isSought(): boolean {
+    return this.#isSought;
   }
 
   /**
@@ -129,11 +135,13 @@ export class FetchCursor {
 
   /** Records that the application has chosen the fetch offset while the partition was being read. */
   sought(): void {
+    this.#isSought = true;
     this.#isSoughtAhead = this.#highWatermark >= 0 && (this.#offset ?? 0) > this.#highWatermark;
   }
 
   /** Records that the leader has accepted the fetch offset. */
   accepted(): void {
+    this.#isSought = false;
     this.#isSoughtAhead = false;
     if (this.#status === 'doubted') this.#status = 'valid';
   }
@@ -170,6 +178,7 @@ export class FetchCursor {
 
   restartAt(offset: number | null, history: LogHistory): void {
     this.#revision += 1;
+    this.#isSought = false;
     if (offset !== this.#offset) this.#isSoughtAhead = false;
     this.#offset = offset;
     if (history !== this.#history) this.#validatedEpoch = NO_EPOCH;

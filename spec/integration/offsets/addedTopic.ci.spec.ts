@@ -20,10 +20,11 @@ it.each(['cooperative', 'cooperative-sticky', 'groupless'] as const)(
       },
     });
     const fetches = (): unknown[] => cluster.taps.of(1).requests('Fetch');
-    await group.until('the idle fetch', () => fetches().length > 0);
+    // The first fetch only opens the fetch session.
+    await group.until('the idle fetch', () => fetches().length > 1);
 
     member.consume((await member.connector.addMessageStreams({ added: 1 })).get('added') ?? []);
-    expect([fetches().length, member.logged.warnings]).toEqual([1, []]);
+    expect([fetches().length, member.logged.warnings]).toEqual([2, []]);
     cluster.produce('added', ['after the call']);
     cluster.produce(group.topic, ['ends the idle fetch']);
     await member.untilReceived(2);
