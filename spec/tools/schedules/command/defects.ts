@@ -73,7 +73,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'a seek passes a window',
-    searchFrom: 19,
+    searchFrom: 36,
     rule: 'only processed messages are committed',
     edits: [{ file: MANUAL, find: 'if (streams.isInWindow(partition)) {', replace: 'if (false) {' }],
   },
