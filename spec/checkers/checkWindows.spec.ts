@@ -95,8 +95,8 @@ const call = (atMs: number, request: Request, error: string | null = null): Entr
   { atMs: atMs + 5, member, type: 'call ended', id: atMs, error },
 ];
 const positions = { [partition]: 2 };
-const commitOfConnector = (atMs: number): Entry[] =>
-  call(atMs, { kind: 'commit', form: 'connector', positions });
+const commitOfConnector = (atMs: number, position = 2): Entry[] =>
+  call(atMs, { kind: 'commit', form: 'connector', positions: { [partition]: position } });
 const commitOfStream = (atMs: number): Entry[] =>
   call(atMs, { kind: 'commit', form: 'stream', stream: { thread, topic: 'a' }, positions });
 const seek = (atMs: number, error: string | null): Entry[] =>
@@ -248,6 +248,17 @@ const PAIRS: Record<string, [Rule, Case, Case]> = {
     'late commits follow',
     [{ start: [], stored: [] }, MANUAL],
     [{ start: [], stored: [], call: commitOfConnector(500) }, MANUAL],
+  ],
+  'the same if a commit in the instant of its opening came before its first batch': [
+    'late commits follow',
+    [
+      { start: [], stored: [], assigned: [assigned(0, 0), ...commitOfConnector(100, 0), commit(101, 0)] },
+      MANUAL,
+    ],
+    [
+      { start: [], stored: [], assigned: [assigned(0, 0), ...commitOfConnector(100, 1), commit(101, 0)] },
+      MANUAL,
+    ],
   ],
   'a window that waits for the last commit, if its partition was stopped': [
     'late commits follow',

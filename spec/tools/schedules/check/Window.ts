@@ -23,7 +23,7 @@ export interface Window {
   /** The call of `stream.commitOffsets()` that has included the window, because it was read to its end. */
   declaredDone: CommitEntry | null;
   /** The calls of `commitOffsets` without a list that must leave the window out. */
-  readonly commitsDuring: CommitEntry[];
+  commitsDuring: CommitEntry[];
   /** The periods in which the reader waited for a batch or for the end. */
   readonly waits: { readonly fromMs: number; toMs: number }[];
   /** When the application started a new loop, because this window had made the last one reject. */
@@ -125,7 +125,13 @@ function follow(window: Window, entry: Extract<Entry, { type: 'delivered' | 'win
   const { atMs } = entry;
   const step = entry.type === 'window' ? entry.step : entry.type;
   const wait = window.waits.at(-1);
-  if (entry.type === 'delivered') window.deliveries.push(entry);
+  if (entry.type === 'delivered' && window.deliveries.push(entry) === 1) {
+    // Of the commits in the instant of the opening, only those that include the first batch came after it was taken.
+    const { partition, offset } = entry;
+    window.commitsDuring = window.commitsDuring.filter(
+      ({ request }) => (request.positions[partition] ?? 0) > offset,
+    );
+  }
   if ((step === 'delivered' || step === 'read') && wait?.toMs === Infinity) wait.toMs = atMs;
   if (step === 'asked') window.waits.push({ fromMs: atMs, toMs: Infinity });
   if (step === 'ending') window.endingMs = Math.min(window.endingMs, atMs);

@@ -48,8 +48,10 @@ export function* windowsEndInTime(
 /** By when the owner has stopped the partition. Its `stopMs` may be earlier, if a drain was meant for other partitions. */
 function surelyStoppedMs(history: History, { member, end, toMs }: Ownership): number {
   if (end !== 'released') return toMs;
-  const last = history.of(member, 'drained', 'leaving').findLast(({ atMs }) => atMs <= toMs);
-  return last?.type === 'drained' ? last.sinceMs : (last?.atMs ?? toMs);
+  const starts = history
+    .of(member, 'drained', 'leaving')
+    .flatMap((one) => (one.atMs > toMs ? [] : one.type === 'drained' ? one.sinceMs : one.atMs));
+  return starts.length === 0 ? toMs : Math.max(...starts);
 }
 
 /** When the window got a batch after `dueMs`, or until when its reader had to wait for the end, if either has happened. */
