@@ -202,7 +202,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'recreated topic not noticed',
-    searchFrom: 25,
+    searchFrom: 80,
     rule: 'nothing is lost',
     edits: [{ file: 'lib/cluster/KnownTopic.ts', find: "this.identity.report('replaced');", replace: '' }],
   },
