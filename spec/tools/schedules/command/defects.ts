@@ -460,7 +460,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'late commit after a seek',
-    searchFrom: 5,
+    searchFrom: 670,
     rule: 'commits are stored',
     edits: [{ file: MANUAL, find: ' || partition.reader.jumps !== jumps', replace: '' }],
   },
