@@ -12,14 +12,12 @@ import { CI_SEEDS } from '../tools/schedules/command/ciSeeds';
 import { readOptions } from '../tools/schedules/command/readOptions';
 import { DEFAULT_GROUP } from '../tools/schedules/plan/Schedule';
 import { scheduleOf } from '../tools/schedules/plan/scheduleOf';
+import { commit as commitOf, type Case, type Lines } from './history/support';
 
 const [member, partition, thread] = ['A', 'a/0', 'A-0'];
 const RULES: Rules = { ...DEFAULT_GROUP, drainMs: 3000, kafka: '3.9', slackMs: 0 };
 const MANUAL = { commits: 'manual' } as const;
 const HOUR_MS = 3_600_000;
-
-type Lines = Record<string, Entry | Entry[]>;
-type Case = [Lines, Partial<Rules>?];
 
 const started = (more: Partial<EntryOf<'started'>> = {}): Entry => ({
   atMs: -1,
@@ -78,18 +76,7 @@ const done = (atMs: number, deliveredMs = [100, 200], window = 1): Entry[] => [
   })),
   step(atMs, 'done', window),
 ];
-const commit = (sentMs: number, offset: number): Entry => ({
-  type: 'commit',
-  member,
-  partition,
-  offset,
-  store: 'zookeeper',
-  outcome: 'stored',
-  isAbandoned: false,
-  sentMs,
-  arrivedMs: sentMs + 1,
-  atMs: sentMs + 2,
-});
+const commit = (sentMs: number, offset: number): Entry => commitOf(sentMs, member, offset);
 const call = (atMs: number, request: Request, error: string | null = null): Entry[] => [
   { atMs, member, type: 'call', id: atMs, origin: { place: 'timer' }, request },
   { atMs: atMs + 5, member, type: 'call ended', id: atMs, error },

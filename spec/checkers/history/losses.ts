@@ -1,0 +1,95 @@
+/** Histories about messages that are never processed. */
+import {
+  assigned,
+  commit,
+  CUT_OFF,
+  EQUAL_OFFSETS,
+  event,
+  fault,
+  IN_KAFKA,
+  partition,
+  read,
+  rewritten,
+  seek,
+  TRUNCATED,
+  type Cases,
+  type Lines,
+  type Narrow,
+  type Wrong,
+} from './support';
+
+const SKIPPED: Lines = { ...TRUNCATED, anew: [], finalCommit: commit(20_010, 'B', 1) };
+/** A commits its position long after the topic was created again. */
+const WRITTEN_BACK: Lines = {
+  ...rewritten('recreation', 0, -1000),
+  old: [0, 1].map((offset) => ({ atMs: -2000, type: 'produced', partition, offset, value: `v${offset}` })),
+};
+
+export const WRONG = {
+  'nothing is lost': {
+    'a skipped message': [{ third: [], finalCommit: commit(20_010, 'B', 2) }],
+    'a message that only a killed member has started': [
+      {
+        second: read(200, 'A', 1).slice(0, 1),
+        lastCommit: [],
+        endOfA: event(930, 'A', 'killed'),
+        finalCommit: [],
+        endOfB: event(20_050, 'B', 'killed'),
+      },
+    ],
+    'a message that has replaced a truncated one': [SKIPPED, IN_KAFKA],
+    'a message after the old end of a log, even without epochs': [
+      { ...SKIPPED, third: [] },
+      { kafka: '1.1' },
+    ],
+    'a message of a recreated topic': [
+      { ...rewritten('recreation', 0), anew: [], finalCommit: [], endOfB: event(20_050, 'B', 'killed') },
+    ],
+    'a message of a recreated topic, although an equal offset allows repeats': [
+      { ...EQUAL_OFFSETS, anew: [], again: [] },
+    ],
+    'a wrong payload': [{ produced: { atMs: 0, type: 'produced', partition, offset: 1, value: 'other' } }],
+  },
+  'no old offset is written back': { 'a position in the deleted topic': [WRITTEN_BACK] },
+} satisfies Wrong;
+
+export const ALLOWED: Cases = {
+  'a message that a seek has passed': [{ second: seek(200, { offset: 2 }) }],
+  'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
+  'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
+  'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],
+  'a skip after a commit that has raced with the recreation of its topic': [
+    { ...rewritten('recreation', 0, 915), anew: [] },
+  ],
+  'a fetch from a recreated topic at the old position, with brokers that have no topic ids': [
+    { ...rewritten('recreation', 0, 300), early: read(400, 'A', 2), lastCommit: [] },
+    { kafka: '1.1' },
+  ],
+};
+
+export const NARROW: Narrow = {
+  'a skip in a recreated topic, if the members cannot notice the recreation at all': [
+    'nothing is lost',
+    [
+      {
+        ...rewritten('recreation', 0, 300),
+        early: read(400, 'A', 2),
+        earlyCommit: [],
+        lastCommit: [],
+        anew: [],
+        assignedB: assigned(1000, 'B', 3),
+        third: [],
+      },
+      { kafka: '1.1' },
+    ],
+    [{ CUT_OFF, lastCommit: commit(310, 'A', 2) }],
+  ],
+  'an old offset in Kafka for a recreated topic, if ZooKeeper is down and topics have no ids': [
+    'no old offset is written back',
+    [
+      { ...WRITTEN_BACK, lastCommit: commit(920, 'A', 2, IN_KAFKA), earlyCommit: [] },
+      { ...IN_KAFKA, kafka: '1.1' },
+    ],
+    [{ restart: fault(800, 950, { kind: 'restart zookeeper', servers: [1] }) }],
+  ],
+};
