@@ -14,6 +14,9 @@ import { tokenEndpointTls } from './tokenEndpointTls';
 
 const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
 const EXTENSION = 'extension_';
+/** The prefix of the settings with which Java's clients log in with a JWT assertion instead of a secret. */
+const ASSERTION = 'sasl.oauthbearer.assertion.';
+const OWN_TOKENS = 'the option { sasl: oauthBearer(getToken) } in the second argument of the constructor';
 const MAX_TOKEN_BYTES = 1 << 20;
 
 /**
@@ -57,7 +60,7 @@ function endpointUrl(input: SecurityInput): URL | undefined {
       input,
       'sasl.mechanism',
       `is OAUTHBEARER, but there is no source of tokens${input.hintFor(ENDPOINT)}`,
-      `${ENDPOINT}, or the option { sasl: oauthBearer(getToken) } in the second argument of the constructor`,
+      `${ENDPOINT}, or ${OWN_TOKENS}`,
     );
     return undefined;
   }
@@ -141,7 +144,17 @@ function clientExtensions(input: SecurityInput, entry: Entry): Record<string, st
   return inEntry;
 }
 
+function needsAssertion(input: SecurityInput, entry: Entry): boolean {
+  const secret = javaCredential(input, entry, 'clientSecret') ?? input.valueOf(LIBRDKAFKA.clientSecret);
+  return secret === undefined && input.unknown.some((name) => name.startsWith(ASSERTION));
+}
+
 function clientLogin(input: SecurityInput, entry: Entry, url: URL): SaslLogin | undefined {
+  if (needsAssertion(input, entry)) {
+    const wrong = `this client cannot get its token with a JWT assertion (${ASSERTION}*)`;
+    addProblem(input, ENDPOINT, wrong, `a function of yours that fetches the token, in ${OWN_TOKENS}`);
+    return undefined;
+  }
   const extensions = clientExtensions(input, entry);
   const [clientId, clientSecret] = REQUIRED.map((option) => requiredCredential(input, entry, option));
   const tls = url.protocol === 'https:' ? tokenEndpointTls(input, entry) : undefined;

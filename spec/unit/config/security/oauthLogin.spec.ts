@@ -135,6 +135,15 @@ describe('a token endpoint', () => {
     expect(problems).toEqual([expect.stringContaining(why)]);
     expect(problems.join()).not.toContain('hush');
   });
+
+  it.each([
+    ['sasl.oauthbearer.assertion.file', 'clientId="app"'],
+    ['sasl.oauthbearer.assertion.private.key.file', ''],
+  ])('is refused with %s and no secret, with advice that works for assertions', (name, options) => {
+    const settings = { ...tokenSettings(UNUSED_URL, options), [name]: '/assertion' };
+    expect(problemsOf(settings)).toEqual([expect.stringMatching(/JWT assertion.*sasl: oauthBearer\(/)]);
+    expect(resolve({ ...settings, ...tokenSettings(UNUSED_URL, ACCOUNT) }).security.sasl).toBeDefined();
+  });
 });
 
 describe("librdkafka's OAuth settings", () => {
