@@ -7,10 +7,8 @@ import type { CellResult, Report, RunFacts } from './results';
 /** Returns the text that a benchmark prints: all its measurements, followed by a table of the pass/fail checks. */
 export function printoutOf(part: string, facts: RunFacts, report: Report): string {
   const { raw = [], checks } = report;
-  const rows = checks.map((check) => [check.title, measuredText(check), limitText(check), resultText(check)]);
-  const limits =
-    rows.length === 0 ? [] : ['### Limits', '', ...table(['figure', 'measured', 'limit', 'result'], rows)];
-  return joined([figuresSectionOf(part, facts, report), raw.join('\n'), limits.join('\n')]);
+  const limits = checks.length === 0 ? [] : ['### Limits', checksTable(checks)];
+  return joined([figuresSectionOf(part, facts, report), raw.join('\n'), ...limits]);
 }
 
 export function figuresSectionOf(part: string, facts: RunFacts, report: Report): string {
@@ -22,18 +20,13 @@ export function figuresSectionOf(part: string, facts: RunFacts, report: Report):
   return joined([`## ${part}`, ...opening, factLines(facts).join('\n'), details.join('\n')]);
 }
 
-/**
- * Returns a benchmark's section of gate.md, the report of pass/fail results. The section omits the measured values,
- * because they could contradict another report in results/ that was saved by a different run.
- */
+/** Returns a benchmark's section of gate.md, the report of pass/fail results. */
 export function verdictsSectionOf(
   part: string,
   facts: RunFacts,
   { checks, failures = [] }: Pick<Report, 'checks' | 'failures'>,
 ): string {
-  const rows = checks.map((check) => [check.title, limitText(check), resultText(check)]);
-  const verdicts = rows.length === 0 ? [] : table(['figure', 'limit', 'result'], rows);
-  return joined([`## ${part}`, failureList(failures), factLines(facts).join('\n'), verdicts.join('\n')]);
+  return joined([`## ${part}`, failureList(failures), factLines(facts).join('\n'), checksTable(checks)]);
 }
 
 /**
@@ -58,6 +51,11 @@ export function gateReport(checks: readonly Check[], cells: readonly CellResult[
  */
 function failureList(failures: readonly string[]): string {
   return failures.map((failure) => `- **FAILED:** ${failure.split('\n')[0] ?? ''}`).join('\n');
+}
+
+function checksTable(checks: readonly Check[]): string {
+  const rows = checks.map((check) => [check.title, measuredText(check), limitText(check), resultText(check)]);
+  return rows.length === 0 ? '' : table(['figure', 'measured', 'limit', 'result'], rows).join('\n');
 }
 
 function measuredText(check: Check): string {

@@ -55,13 +55,13 @@ describe('a page of results', () => {
     expect([...savedSectionsOf(part, isCompared, FACTS, report(75)).keys()]).toEqual(pages);
   });
 
-  it('has either the figures or the verdicts, and raw figures are only printed', () => {
+  it('has either the figures or each measured value beside its limit, and raw figures are only printed', () => {
     const saved = savedSectionsOf('admin', false, FACTS, report(75));
     expect(saved.get('costs')).toMatch(/^## admin\n\nSummary\n\nMeasured .*\n\nMethod\n$/s);
     expect(squeezed(saved.get('gate'))).toMatch(
-      /^## admin\n\nMeasured .*\| pause \| at most 100 \| within limit \|\n$/s,
+      /^## admin\n\nMeasured .*\| pause \| 75 \| at most 100 \| within limit \|\n$/s,
     );
-    expect(saved.get('gate')).not.toMatch(/75|Summary|Method|Each run/);
+    expect(saved.get('gate')).not.toMatch(/Summary|Method|Each run/);
     expect(squeezed(printoutOf('admin', FACTS, report(75)))).toMatch(
       /Summary.*Method.*Each run.*\| pause \| 75 \| at most 100 \| within limit \|\n$/s,
     );
