@@ -1,3 +1,4 @@
+import { GroupAdmin } from '../../../lib/admin';
 import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { STORES } from '../../support/group/MigratingGroup';
@@ -91,6 +92,25 @@ describe('after the switch', () => {
     // Where Kafka has none, the copy counts.
     await group.run('delete-group --offsets-storage kafka');
     expect((await group.run('export-offsets')).stdout).toBe('t,0,7\nt,1,5\n');
+  });
+
+  it("does not count ZooKeeper's offsets while the coordinator is down", async () => {
+    await using cluster = await startCluster({ brokers: 2 });
+    cluster.createTopic('__consumer_offsets', { assignment: [[2]] });
+    await using group = await CommandedGroup.on(cluster);
+    await group.leave(await group.joinAndSwitch());
+    await group.inZookeeper((zookeeper) => zookeeper.set(group.offset(0), '3'));
+    expect(await group.admin.describeGroup('g')).toMatchObject({ lag: 0 });
+    await cluster.stopBroker(2);
+    const admin = new GroupAdmin(
+      { 'zookeeper.connect': group.zookeeperConnect, 'bootstrap.servers': group.bootstrapServers },
+      { timeoutMs: 3_000, logger: null },
+    );
+    expect(await admin.describeGroup('g')).toMatchObject({
+      migrationPhase: 'coordinator',
+      lag: null,
+      partitions: [],
+    });
   });
 
   it('takes locks for what they are, and finds an old member and a partition without one', async () => {
