@@ -232,7 +232,14 @@ export const NARROW: Narrow = {
   ],
   'a start at an offset from before a seek, if a resumed process loses the partition at once': [
     'seeks take effect',
-    [{ ...SOUGHT, outdated: [assigned(850, 'C', 0), event(851, 'C', 'lost')] }],
+    [
+      {
+        ...SOUGHT,
+        outdated: [assigned(850, 'C', 0), event(851, 'C', 'lost')],
+        finalCommit: [],
+        endOfB: event(20_050, 'B', 'killed'),
+      },
+    ],
     [{ stall: fault(-7000, 850, { kind: 'stall', member: 'C' }) }],
   ],
   'a call that stops waiting for partitions, if the rebalance has failed': [

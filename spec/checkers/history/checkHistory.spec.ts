@@ -8,15 +8,12 @@ import {
   COORDINATED,
   CUT_OFF,
   heartbeat,
-  IN_KAFKA,
   join,
   LEFT_BEHIND,
   LOST,
-  MANUAL,
   MIXED,
   OUTDATED,
   REAL,
-  RENEWED_AFTER_TRUNCATION,
   REPEATED,
   RULES,
   seekAtReturn,
@@ -73,11 +70,6 @@ describe('the checker of schedules', () => {
   it('reports a classic member that reads a recreated topic although it knows of the conversion', () => {
     const conversion = [heartbeat(-100, 'B', [], 0), heartbeat(-50, 'B', [])];
     expect(brokenRules({ ...UNCONVERTED, conversion }, MIXED)).toContain('one reader at a time');
-  });
-
-  it('reports a step back to a truncation if the application has committed the same offset in the new log', () => {
-    const changes = { ...RENEWED_AFTER_TRUNCATION, call: commitCall(919, 2) };
-    expect(brokenRules(changes, { ...IN_KAFKA, ...MANUAL })).toContain('offsets never go back');
   });
 
   it('excuses a member that is refused for its strategies only if the coordinator may have moved', () => {

@@ -19,6 +19,7 @@ import {
   phase,
   read,
   rejected,
+  SOUGHT,
   started,
   startsOver,
   STOPPED_FOR_DRAIN,
@@ -152,5 +153,10 @@ export const NARROW: Narrow = {
     'only processed messages are committed',
     [commitAtLoss('connector', 'before')],
     [commitAtLoss('stream', 'before')],
+  ],
+  'a commit beyond the position after a seek back, if its messages were processed before': [
+    'only processed messages are committed',
+    [{ ...SOUGHT, stale: commit(801, 'A', 3) }],
+    [{ stale: commit(801, 'A', 2) }],
   ],
 };

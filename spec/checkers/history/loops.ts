@@ -101,6 +101,16 @@ const jobBesideCrash = (startedMs: number, endMs = 990): Lines => ({
   assignedB: assigned(endMs + 10, 'B'),
   third: read(endMs + 110, 'B', 2),
 });
+/** B pauses the partition's topic, and removes the streams of this one, before it gets the partition. */
+const removedInPause = (topic: string): Lines => ({
+  pause: pause(500, 1200, { topic: 'a' }, 'B'),
+  removal: (['removing', 'streams ending', 'removed'] as const).map((type) => ({
+    atMs: 600,
+    member: 'B',
+    type,
+    topic,
+  })),
+});
 
 export const WRONG = {
   'in order': {
@@ -217,4 +227,9 @@ export const NARROW: Narrow = {
     [{ started: started('A', { loop: 'forEachBatch' }) }],
   ],
   'a retry that succeeds, if it is within the limit': ['retries are counted', [retried(2)], [retried(1)]],
+  'a message of a paused topic, if its streams were removed since': [
+    'pauses hold',
+    [removedInPause('b')],
+    [removedInPause('a')],
+  ],
 };

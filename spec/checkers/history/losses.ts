@@ -1,6 +1,7 @@
 /** Histories about messages that are never processed. */
 import {
   assigned,
+  call,
   commit,
   CUT_OFF,
   EQUAL_OFFSETS,
@@ -8,9 +9,11 @@ import {
   fault,
   IN_KAFKA,
   partition,
+  produced,
   read,
   rewritten,
   seek,
+  survey,
   TRUNCATED,
   type Cases,
   type Lines,
@@ -24,6 +27,33 @@ const WRITTEN_BACK: Lines = {
   ...rewritten('recreation', 0, -1000),
   old: [0, 1].map((offset) => ({ atMs: -2000, type: 'produced', partition, offset, value: `v${offset}` })),
 };
+/** Nobody processes the fifth message. The last survey has this probe, or none for the partition. */
+const unreadFifth = (probe: number | null): Lines => ({
+  fifth: produced(13_500, 4),
+  survey: survey(14_000, ['B'], {
+    partitions: probe === null ? [] : [{ partition, probe, owners: ['B'] }],
+  }),
+});
+/** Nobody gets the second message. B's start is recorded at 1000, at the third, to which it seeks from `calledMs` on. */
+const seekAtStart = (calledMs: number): Lines => ({
+  second: [],
+  lastCommit: [],
+  seek: call(calledMs, 1005, { kind: 'seek', partition, goal: { offset: 2 } }).map((one) => ({
+    ...one,
+    member: 'B',
+  })),
+});
+/** A never finishes the second message. This member gets the partition at the third, and seeks there. */
+const seekPastWork = (member: string): Lines => ({
+  second: read(200, 'A', 1).slice(0, 1),
+  lastCommit: [],
+  between: [
+    assigned(940, member, 2),
+    ...seek(950, { offset: 2 }).map((one) => ({ ...one, member })),
+    commit(960, member, 2),
+    event(970, member, 'released'),
+  ],
+});
 
 export const WRONG = {
   'nothing is lost': {
@@ -91,5 +121,25 @@ export const NARROW: Narrow = {
       { ...IN_KAFKA, kafka: '1.1' },
     ],
     [{ restart: fault(800, 950, { kind: 'restart zookeeper', servers: [1] }) }],
+  ],
+  'an unprocessed message, if it comes after the last probe': [
+    'nothing is lost',
+    [unreadFifth(4)],
+    [unreadFifth(3)],
+  ],
+  'an unprocessed message, if nobody subscribes to its topic at the end': [
+    'nothing is lost',
+    [unreadFifth(4)],
+    [unreadFifth(null)],
+  ],
+  'a start beyond the stored offset, if a seek has waited for the claim': [
+    'nothing is lost',
+    [seekAtStart(1001)],
+    [seekAtStart(999)],
+  ],
+  'an unfinished message, if the member that was working on it has sought past it': [
+    'nothing is lost',
+    [seekPastWork('C')],
+    [seekPastWork('A')],
   ],
 };

@@ -17,7 +17,6 @@ import {
   partition,
   phase,
   read,
-  RENEWED_AFTER_TRUNCATION,
   rewritten,
   seek,
   SOUGHT,
@@ -47,6 +46,15 @@ const lateCommit = (store: 'kafka' | 'zookeeper'): Lines => ({
   endOfA: event(930, 'A', 'lost'),
   newer: commit(1200, 'B', 3, { store }),
 });
+/** The log loses A's commit. A reads past that offset in the new log, but only renews it. So B starts where the logs diverge. */
+const RENEWED_AFTER_TRUNCATION: Lines = {
+  ...rewritten('election', 1, 400),
+  earlyCommit: [...commitCall(299, 2), commit(300, 'A', 2, IN_KAFKA)],
+  readOn: [...read(500, 'A', 1).map((one) => ({ ...one, value: 'new1' })), ...read(510, 'A', 2)],
+  lastCommit: commit(920, 'A', 2, IN_KAFKA),
+  back: [...commitCall(1019, 1).map((one) => ({ ...one, member: 'B' })), commit(1020, 'B', 1, IN_KAFKA)],
+  finalCommit: [],
+};
 /** A reads up to offset 2 in the new log, stores that offset, and then goes back to where the logs diverge. */
 const RETRIED_AFTER_TRUNCATION: Lines = {
   ...RENEWED_AFTER_TRUNCATION,
@@ -76,6 +84,14 @@ const dropAfterSeek = (offset: number): Lines => ({
   seek: seek(400, { offset }),
   anew: offset < 2 ? read(600, 'A', 1) : [],
 });
+/** A stores 2, seeks back, and gets the partition again in a rebalance. Then it stores 2 once more, and 1 after that. */
+const RENEWED_AFTER_SEEK: Lines = {
+  ...SOUGHT,
+  call: [...commitCall(149, 1), ...commitCall(299, 2), ...commitCall(919, 1)],
+  back: [event(820, 'A', 'released'), assigned(830, 'A', 1)],
+  commits: [commit(300, 'A', 2), commit(850, 'A', 2)],
+  finalCommit: [],
+};
 
 export const WRONG = {
   'offsets never go back': {
@@ -104,7 +120,6 @@ export const ALLOWED: Cases = {
     COORDINATED,
   ],
   'a member that continues where the logs diverge': [{ ...TRUNCATED, back: commit(1020, 'B', 1) }, IN_KAFKA],
-  'the same after the renewal of a truncated offset': [RENEWED_AFTER_TRUNCATION, { ...IN_KAFKA, ...MANUAL }],
   'a smaller offset that the server refused': [{ back: commit(1200, 'B', 1, { outcome: 'refused' }) }],
 };
 
@@ -196,5 +211,18 @@ export const NARROW: Narrow = {
     'offsets never go back',
     [LOWER_COMMIT],
     [{ seek: seek(400, { offset: 2 }, 2) }],
+  ],
+  'a lower commit after a seek and another commit of the old offset, if commits are manual': [
+    'offsets never go back',
+    [RENEWED_AFTER_SEEK],
+    [{}, MANUAL],
+  ],
+  'a step back to a truncation, unless the application has committed the same offset in the new log': [
+    'offsets never go back',
+    [
+      { ...RENEWED_AFTER_TRUNCATION, call: commitCall(919, 2) },
+      { ...IN_KAFKA, ...MANUAL },
+    ],
+    [{ call: [] }],
   ],
 };

@@ -25,12 +25,14 @@ import {
   MISSED_RETURN,
   OUTDATED,
   partition,
+  produced,
   read,
   REAL,
   rejected,
   REPEATED,
-  SEEK,
+  rewritten,
   seek,
+  SEEK,
   SOUGHT,
   stalled,
   started,
@@ -101,6 +103,31 @@ const overtaken = (failuresMs: number[], retries?: number): Lines => ({
   third: [0, 1, 2].flatMap((offset) => read(3200 + 10 * offset, 'B', offset)),
 });
 const LONG_DRAINS = { drainMs: 25_000 };
+/** A stores 2 and seeks back. Its work on the second message outlasts the drain, and this member repeats that message. */
+const resumedAfterSeek = (member: string): Lines => ({
+  call: commitCall(300, 2),
+  earlyCommit: commit(301, 'A', 2),
+  lastCommit: [],
+  finalCommit: [],
+  seek: seek(350, { offset: 1 }),
+  interrupted: read(360, 'A', 1, 935),
+  drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 },
+  back: [assigned(940, member, 1), ...read(950, member, 1), event(960, member, 'released')],
+});
+/**
+ * A gets the partition back at 300, at the third message, and the log loses the second at `cutMs`. A finishes the third, while
+ * the new second one outlasts the drain. B repeats both.
+ */
+const backBesideTruncation = (cutMs: number): Lines => ({
+  ...rewritten('election', 1, cutMs),
+  started: started('A', { loop: 'forEach', order: 'none' }),
+  second: read(200, 'A', 1).slice(0, 1),
+  back: [event(290, 'A', 'released'), assigned(300, 'A', 2)],
+  work: [...read(360, 'A', 1, 1500).map((one) => ({ ...one, value: 'new1' })), ...read(370, 'A', 2)],
+  drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 },
+  lastCommit: [],
+  assignedB: assigned(1000, 'B', 1),
+});
 
 export const WRONG = {
   'nothing is repeated': {
@@ -155,19 +182,6 @@ export const ALLOWED: Cases = {
   'a repeat of work whose retry a release has cancelled': [{ ...REPEATED, second: FAILED }],
   'a repeat of work whose retry a rejected loop has cancelled': [RETRIED_BY_NEXT_LOOP],
   'a repeat after a seek, by the next owner': [SOUGHT],
-  'a repeat of interrupted work before the last manual commit, after a seek': [
-    {
-      call: commitCall(300, 2),
-      earlyCommit: commit(301, 'A', 2),
-      lastCommit: [],
-      finalCommit: [],
-      seek: seek(350, { offset: 1 }),
-      interrupted: read(360, 'A', 1, 935),
-      drained: { atMs: 910, member: 'A', type: 'drained', sinceMs: 400 },
-      back: [assigned(940, 'A', 1), ...read(950, 'A', 1), event(960, 'A', 'released')],
-    },
-    MANUAL,
-  ],
   'a repeat of what the application has not committed': [BY_HAND, MANUAL],
   'a repeat of what a lost owner had not committed': [
     { ...REPEATED, CUT_OFF, endOfA: event(930, 'A', 'lost') },
@@ -292,5 +306,17 @@ export const NARROW: Narrow = {
     'nothing is repeated',
     [startsOver(3000)],
     [startsOver(-1)],
+  ],
+  'a repeat of interrupted work before the last manual commit, if the member that has sought gets the partition back':
+    ['nothing is repeated', [resumedAfterSeek('C'), MANUAL], [resumedAfterSeek('A')]],
+  "a repeat from before an owner's start, if the log was truncated there after that start": [
+    'nothing is repeated',
+    [backBesideTruncation(299), IN_KAFKA],
+    [backBesideTruncation(301)],
+  ],
+  'a second message at an offset, if a truncation has removed the first': [
+    'nothing is repeated',
+    [{ ...rewritten('election', 2), old: produced(0, 0, 1), anew: read(1050, 'B', 1) }, IN_KAFKA],
+    [{ ...TRUNCATED, old: produced(0, 0, 1) }],
   ],
 };

@@ -3,6 +3,7 @@ import type { MigrationPhase } from '../../../lib';
 import type { Entry } from '../../tools/schedules/check/History';
 import {
   attempt,
+  BROKER_RESTART,
   command,
   commit,
   COORDINATED,
@@ -68,6 +69,12 @@ const STOPPED_BETWEEN_ROUNDS: Lines = {
   joins: [join(1500, 'C', ['b/0']), join(12_000, 'A', [])],
   survey: survey(14_000, ['B'], { registered: ['A', 'B', 'C'] }),
 };
+/** C runs, but is not in the group. */
+const lockedOut = (isRefused: boolean): Lines => ({
+  BROKER_RESTART,
+  join: { ...join(1000, 'C', []), isRefused },
+  survey: survey(14_000, ['B'], { lockedOut: ['C'] }),
+});
 
 export const WRONG = {
   'follows the commands': {
@@ -165,5 +172,15 @@ export const NARROW: Narrow = {
     'follows the commands',
     [RETURN_CANCELLED, MIGRATING],
     [{ cutOff: fault(1550, 1800, { kind: 'break', member: 'C', target: 'zookeeper', share: 1 }) }],
+  ],
+  'a running member outside its group, if the coordinator has refused its strategies': [
+    'settles',
+    [lockedOut(false), COORDINATED],
+    [lockedOut(true)],
+  ],
+  'the same if the coordinator may have moved': [
+    'settles',
+    [{ ...lockedOut(true), BROKER_RESTART: [] }, COORDINATED],
+    [{ BROKER_RESTART }],
   ],
 };

@@ -18,6 +18,7 @@ import {
   phase,
   produced,
   read,
+  rewritten,
   silenceOf,
   started,
   TEN_SECONDS,
@@ -91,6 +92,16 @@ const addedTopic = (writtenMs: number): Lines => ({
   ...RESET,
   produced: produced(writtenMs, 0),
   reading: { atMs: 2, member: 'A', type: 'reading', topic: 'a', isAdded: true },
+});
+/** A has read the old topic. This member gets the partition after the recreation, and starts at the third message. */
+const skipAfterRecreation = (member: string): Lines => ({
+  ...rewritten('recreation', 0),
+  anew: [
+    assigned(960, member, -1),
+    { atMs: 970, member, type: 'reset', partition, from: null, to: 2 },
+    commit(980, member, 2),
+    event(990, member, 'released'),
+  ],
 });
 
 export const WRONG = {
@@ -203,5 +214,21 @@ export const NARROW: Narrow = {
     'nothing is skipped',
     [WITH_OFFSETS, LARGEST],
     [{ rewrite: { atMs: -200, type: 'rewritten', partition: 'a/1', endOffset: 0, cause: 'recreation' } }],
+  ],
+  'a skip in a recreated topic, if the member has not read the old one': [
+    'nothing is skipped',
+    [skipAfterRecreation('A'), LARGEST],
+    [skipAfterRecreation('C')],
+  ],
+  'the same if it has removed the streams of that topic since': [
+    'nothing is skipped',
+    [
+      {
+        ...skipAfterRecreation('A'),
+        removal: { atMs: 940, member: 'A', type: 'streams ending', topic: 'b' },
+      },
+      LARGEST,
+    ],
+    [{ removal: { atMs: 940, member: 'A', type: 'streams ending', topic: 'a' } }],
   ],
 };

@@ -337,15 +337,6 @@ export const SOUGHT: Lines = {
 export const MANUAL = { commits: 'manual' } as const;
 /** Only the application commits. */
 export const BY_HAND: Lines = { ...REPEATED, call: commitCall(149, 1), finalCommit: [] };
-/** The log loses A's commit. A reads past that offset in the new log, but only renews it. So B starts where the logs diverge. */
-export const RENEWED_AFTER_TRUNCATION: Lines = {
-  ...rewritten('election', 1, 400),
-  earlyCommit: [...commitCall(299, 2), commit(300, 'A', 2, IN_KAFKA)],
-  readOn: [...read(500, 'A', 1).map((one) => ({ ...one, value: 'new1' })), ...read(510, 'A', 2)],
-  lastCommit: commit(920, 'A', 2, IN_KAFKA),
-  back: [...commitCall(1019, 1).map((one) => ({ ...one, member: 'B' })), commit(1020, 'B', 1, IN_KAFKA)],
-  finalCommit: [],
-};
 export const expired = (atMs: number, offset = 4): Lines => ({
   expired: { atMs, type: 'offset expired', partition, offset },
 });
@@ -357,13 +348,17 @@ export const SEEK: Request = { kind: 'seek', partition, goal: { offset: 1 } };
 export const COMMIT = { kind: 'commit', positions: { [partition]: 1 }, form: 'connector' } as const;
 export const rejected = (atMs: number, request: Request, code: string, origin?: Origin): Entry[] =>
   call(atMs, atMs + 1, request, origin, { error: `${code}: why` });
-export function brokenRules(changes: Lines, rules: Partial<Rules> = {}): Rule[] {
+export function historyOf(changes: Lines, rules: Partial<Rules> = {}): History {
   const entries = Object.values({ ...CORRECT, ...changes })
     .flat()
     .map((one): Entry =>
       one.type === 'assigned' && rules.membership === 'coordinator' ? { ...one, side: 'coordinator' } : one,
     );
-  return checkHistory(new History(entries, { ...RULES, ...rules })).map(({ rule }) => rule);
+  return new History(entries, { ...RULES, ...rules });
+}
+
+export function brokenRules(...changes: Case): Rule[] {
+  return checkHistory(historyOf(...changes)).map(({ rule }) => rule);
 }
 
 /** A loses the partition, commits through its lost session, and gets the partition back at the second message. */

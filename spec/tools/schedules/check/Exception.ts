@@ -2,8 +2,9 @@
  * In the checker, an "exception" is not a thrown error. It is a case in which behaviour is allowed although a rule in
  * docs/internals/schedules.md forbids it. The exceptions are defined in the folder `exceptions`.
  *
- * Rules call an exception like any other function. The wrappers below exist only for countExceptions.ts, which turns
- * off one exception at a time to find out which ones a run needs in order to pass.
+ * Rules call an exception like any other function. The wrappers below let two callers override one exception at a time.
+ * countExceptions.ts turns it off, to find out whether a run needs it in order to pass. checkers/nearMisses.spec.ts makes
+ * it apply always, to find out whether a spec would notice that.
  */
 import type { History } from './History';
 
@@ -12,30 +13,36 @@ export interface Exception<Args extends unknown[] = never, Result = unknown> {
   readonly isException: true;
 }
 
+/** What a widened tolerance adds. This outlasts every history, and unlike Infinity it is safe to subtract. */
+const DAY_MS = 86_400_000;
+
 /** Defines a case in which a rule is waived. `applies` must return true if that case has occurred in the run. */
 export function exception<Args extends unknown[]>(
   applies: (history: History, ...args: Args) => boolean,
 ): Exception<Args, boolean> {
-  return switchable(applies, false);
+  return switchable(applies, { off: false, widened: true });
 }
 
 /** Defines a case in which a rule's time limit is extended. `extraMs` returns the milliseconds to add, or 0. */
 export function tolerance<Args extends unknown[]>(
   extraMs: (history: History, ...args: Args) => number,
 ): Exception<Args, number> {
-  return switchable(extraMs, 0);
+  return switchable(extraMs, { off: 0, widened: DAY_MS });
 }
+
+type Override = 'off' | 'widened';
 
 function switchable<Args extends unknown[], Result>(
   evaluate: (history: History, ...args: Args) => Result,
-  noEffect: Result,
+  results: Readonly<Record<Override, Result>>,
 ): Exception<Args, Result> {
   const wrapper: Exception<Args, Result> = Object.assign(
     (history: History, ...args: Args): Result => {
       const { exceptions } = history;
-      if (exceptions.disabled === wrapper) return noEffect;
+      if (exceptions.override?.exception === wrapper) return results[exceptions.override.to];
+      exceptions.called.add(wrapper);
       const result = evaluate(history, ...args);
-      if (result !== noEffect) exceptions.applied.add(wrapper);
+      if (result !== results.off) exceptions.applied.add(wrapper);
       return result;
     },
     { isException: true } as const,
@@ -43,10 +50,12 @@ function switchable<Args extends unknown[], Result>(
   return wrapper;
 }
 
-/** Records which exceptions to the rules have applied to one history, and can turn off one exception at a time. */
+/** Records which exceptions to the rules have applied to one history, and can override one exception at a time. */
 export class ExceptionState {
+  /** The exceptions that a rule has called, whether they applied or not. */
+  readonly called = new Set<Exception>();
   applied = new Set<Exception>();
-  disabled: Exception | null = null;
+  override: { readonly exception: Exception; readonly to: Override } | null = null;
 
   /** Calls `run`, and returns its result together with the exceptions to the rules that applied during the call. */
   track<Result>(run: () => Result): { result: Result; applied: ReadonlySet<Exception> } {
@@ -55,12 +64,20 @@ export class ExceptionState {
     return { result, applied: new Set(this.applied) };
   }
 
-  without<Result>(disabled: Exception, run: () => Result): Result {
-    this.disabled = disabled;
+  without<Result>(exception: Exception, run: () => Result): Result {
+    return this.#overriding(exception, 'off', run);
+  }
+
+  widening<Result>(exception: Exception, run: () => Result): Result {
+    return this.#overriding(exception, 'widened', run);
+  }
+
+  #overriding<Result>(exception: Exception, to: Override, run: () => Result): Result {
+    this.override = { exception, to };
     try {
       return run();
     } finally {
-      this.disabled = null;
+      this.override = null;
     }
   }
 }

@@ -14,7 +14,6 @@ import {
   mayNotKnowOfLoss,
   mayRepeatAfterRelease,
   maySkipLastCommit,
-  messagesWereProcessedBeforeSeek,
   migrationCopiesOffset,
   ownerHasSought,
   realServerSlackMs,
@@ -29,7 +28,6 @@ import {
   firstUnprocessed,
   lastOwnership,
   positionOf,
-  seekOf,
   stoppedMs,
   type Commit,
   type Ownership,
@@ -83,6 +81,10 @@ function whyNotOwner(
   return null;
 }
 
+/**
+ * A message counts as processed from its first time on, even after a seek back, because the history does not show
+ * whether a member chose the offset of a commit before the seek. "Seeks take effect" checks the owner's final offset.
+ */
 export function* onlyProcessedIsCommitted(
   history: History,
   partition: PartitionHistory,
@@ -96,18 +98,7 @@ export function* onlyProcessedIsCommitted(
       processed = firstUnprocessed(work, commit.sentMs, processed);
     }
     if (commit.offset > processed) yield violation(rule, commit, `before offset ${processed} was processed`);
-    else if (
-      !messagesWereProcessedBeforeSeek(history, commit, processed) &&
-      passesPositionAfterSeek(partition, commit)
-    )
-      yield violation(rule, commit, 'beyond its position after a seek');
   }
-}
-
-function passesPositionAfterSeek(partition: PartitionHistory, { member, offset, sentMs }: Commit): boolean {
-  const owner = lastOwnership(partition.ownerships, member, sentMs);
-  const seek = owner && seekOf(partition, owner, sentMs);
-  return owner !== undefined && seek !== undefined && offset > positionOf(partition, owner, sentMs, seek);
 }
 
 /**

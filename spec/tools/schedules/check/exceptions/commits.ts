@@ -252,16 +252,6 @@ export const applicationLowersOffsetAfterSeek = exception((history, lower: Commi
 );
 
 /**
- * After a backward seek, allows a member to commit an offset beyond messages that it has yet to process again. All of
- * those messages must already have been processed or skipped once. The rule "seeks take effect" still checks the
- * owner's final offset.
- * Limit of the measurement: the history does not show whether a member chose the offset of a commit before the seek.
- */
-export const messagesWereProcessedBeforeSeek = exception(
-  (_history, { offset }: Commit, processed: number) => offset <= processed,
-);
-
-/**
  * With manual commits, allows the stored offset to go back because of a seek, even if the old, higher offset was
  * committed again after the seek. A member repeats the stored offset in this way to keep it from expiring, regardless
  * of the member's current position.

@@ -291,13 +291,6 @@ export const ownerHasSought = exception((_history, { seeks }: PartitionHistory, 
 );
 
 /**
- * Allows a message to be delivered again after its last attempt has failed and the loop has rejected. The message does
- * not count as processed, so the next loop or owner gets it.
- * See docs/rules/streams.md#failures.
- */
-export const failedMessageComesAgain = exception((_history, { type }: Entry) => type === 'failed for good');
-
-/**
  * Allows the message at which a loop was left to come again, although the application has listed a later offset in a
  * commit. That commit must not have resolved when the loop was left, because only a stored offset spares the message.
  * See docs/guide/guarantees.md#leaving-the-loop.

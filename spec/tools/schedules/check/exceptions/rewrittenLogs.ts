@@ -281,19 +281,22 @@ export const newOwnerNoticesRecreationLate = exception(
 
 /**
  * Allows a member to skip the first messages of a recreated topic. The stored offsets were deleted with the old topic,
- * and a member that gets the partition later may not notice the recreation. This does not apply to a member that read
- * the partition before the recreation and has owned it ever since.
+ * and a member that starts later may not notice the recreation. This does not apply to a member that read the old topic,
+ * unless it has removed that topic's streams since.
  * See docs/rules/delivery.md#no-stored-offset and docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerMissesRecreation = exception(
   (history, { partition, rewrite }: RewrittenLog, { member, atMs }: Skip) => {
-    const hasRead = history
+    const topic = topicOf(partition.name);
+    const lastRead = history
       .of(member, 'delivered')
-      .some((one) => one.partition === partition.name && one.atMs < rewrite.atMs);
-    const wasOwner = partition.ownerships.some(
-      (one) => one.member === member && one.fromMs < rewrite.atMs && one.toMs >= atMs,
+      .findLast((one) => topicOf(one.partition) === topic && one.atMs < rewrite.atMs);
+    return (
+      lastRead === undefined ||
+      history
+        .of(member, 'streams ending')
+        .some((one) => one.topic === topic && one.atMs >= lastRead.atMs && one.atMs <= atMs)
     );
-    return rewrite.cause === 'recreation' && !(hasRead && wasOwner);
   },
 );
 
