@@ -33,6 +33,8 @@ export interface Seek {
   readonly position: number;
   readonly calledMs: number;
   readonly atMs: number;
+  /** The entry that records the seek's end, for comparing its order with other entries of the same instant. */
+  readonly end: EntryOf<'call ended'>;
 }
 
 /** A range of offsets that the group no longer has to process after `atMs`. `from` is inclusive, and `to` exclusive. */
@@ -142,9 +144,21 @@ export function positionOf(
 
 /**
  * Returns the offset after the highest one that the owner delivered following `seek`. Deliveries after the next seek or
- * after `byMs` are ignored. If there were no deliveries, returns the position of `seek`.
+ * after `byMs` are ignored. If there were no deliveries, returns the position of `seek`. A message at which a loop was
+ * left may be missing from `deliveries`, but counts if the application has committed it.
  */
-export function furthestPosition({ deliveries }: PartitionHistory, seek: Seek, byMs: number): number {
+export function furthestPosition(
+  { deliveries, seeks, skips }: PartitionHistory,
+  seek: Seek,
+  byMs: number,
+): number {
   const own = deliveries.filter((one) => one.seek === seek && one.atMs <= byMs);
-  return Math.max(seek.position, ...own.map(({ offset }) => offset + 1));
+  // A commit in the instant of a seek is for an earlier message, because the next one has yet to be fetched.
+  const committed = skips.filter(
+    ({ cause, member, atMs }) =>
+      cause === 'early commit' &&
+      atMs <= Math.min(byMs, seek.ownership?.toMs ?? Infinity) &&
+      seeks.findLast((one) => one.member === member && one.atMs < atMs) === seek,
+  );
+  return Math.max(seek.position, ...own.map(({ offset }) => offset + 1), ...committed.map(({ to }) => to));
 }

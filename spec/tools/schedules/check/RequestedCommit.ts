@@ -1,7 +1,13 @@
 import type { CommitCall } from './calls';
 import { realProxyDelayMs } from './exceptions';
 import { TRANSIT_MS, type History } from './History';
-import { lastOwnership, type Commit, type Ownership, type PartitionHistory } from './PartitionHistory';
+import {
+  lastOwnership,
+  type Commit,
+  type Ownership,
+  type PartitionHistory,
+  type Seek,
+} from './PartitionHistory';
 
 /**
  * Describes a successful `commitOffsets` call for one partition: the position that the call asked to store, and the
@@ -13,6 +19,8 @@ export interface RequestedCommit {
   readonly position: number;
   /** The calling member's latest ownership of the partition at the time of the call. */
   readonly owner: Ownership | undefined;
+  /** That owner's last seek before the call. A seek that resolves during the call has not moved `position`. */
+  readonly seek: Seek | undefined;
   /** The time by which the proxies must have recorded every request that the call sent. */
   readonly recordedMs: number;
   /** The partition's commit requests from all members up to `recordedMs`, except refused ones and backups. */
@@ -33,6 +41,9 @@ export function requestedCommit(
 ): RequestedCommit {
   const { member, atMs, endMs } = call;
   const owner = lastOwnership(partition.ownerships, member, atMs);
+  const seek = partition.seeks.findLast(
+    (one) => one.ownership === owner && history.precedes(one.end, call.entry),
+  );
   const recordedMs = endMs + realProxyDelayMs(history);
   // While a migrating group uses the coordinator, the copies in ZooKeeper are only a backup, and lag behind.
   const isBackup = (one: Commit): boolean =>
@@ -53,5 +64,16 @@ export function requestedCommit(
     .filter((one) => one.atMs + TRANSIT_MS >= atMs)
     .map(({ offset }) => offset);
   const current = sent.findLast(({ outcome }) => outcome === 'stored')?.offset;
-  return { partition, call, position, owner, recordedMs, sent, storedByCaller, storedDuringCall, current };
+  return {
+    partition,
+    call,
+    position,
+    owner,
+    seek,
+    recordedMs,
+    sent,
+    storedByCaller,
+    storedDuringCall,
+    current,
+  };
 }

@@ -11,6 +11,8 @@ export const CALL_LIMIT_MS = 350;
  * are those that the call must store, so they leave out the unfinished messages that it does not cover.
  */
 export interface Call extends EntryOf<'call'> {
+  /** The entry that records the call, for comparing its order with other entries of the same instant. */
+  readonly entry: EntryOf<'call'>;
   /** When the call resolved or rejected; Infinity if it did neither. */
   readonly endMs: number;
   readonly hasResolved: boolean;
@@ -63,7 +65,7 @@ function findCalls(history: History): Call[] {
       call.request.kind === 'commit'
         ? { ...call.request, positions: { ...call.request.positions, ...lowered.get(call) } }
         : call.request;
-    return { ...call, request, endMs, hasResolved: end?.error === null, error, position };
+    return { ...call, entry: call, request, endMs, hasResolved: end?.error === null, error, position };
   });
 }
 

@@ -98,7 +98,7 @@ export const untilDeliversRemovedMessages = exception(
   (history, { member, partition, offset, value, atMs }: Delivery) => {
     const rewrite = history.rewriteOf(partition);
     if (rewrite === undefined || rewrite.atMs > atMs) return false;
-    const isOld = history.all('produced').some((one) => one.value === value && one.atMs < rewrite.atMs);
+    const isOld = history.producedBefore(rewrite).some((one) => one.value === value);
     const resets = history
       .of(member, 'reset')
       .filter((one) => one.partition === partition && one.atMs >= rewrite.atMs && one.atMs <= atMs);

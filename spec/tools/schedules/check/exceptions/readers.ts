@@ -206,5 +206,5 @@ export const resumedProcessDeliversOnce = exception(
 export const messageOfDeletedTopic = exception((history, { partition, value }: Delivery) => {
   const rewrite = history.rewriteOf(partition);
   if (history.rules.hasConsumerProtocol !== true || rewrite?.cause !== 'recreation') return false;
-  return history.all('produced').some((one) => one.value === value && one.atMs < rewrite.atMs);
+  return history.producedBefore(rewrite).some((one) => one.value === value);
 });

@@ -293,21 +293,30 @@ export const ownerHasSought = exception((_history, { seeks }: PartitionHistory, 
 /**
  * Allows the message at which a loop was left to come again, although the application has listed a later offset in a
  * commit. That commit must not have resolved when the loop was left, because only a stored offset spares the message.
+ * If the message comes again only after a seek, the commit has spared it, even if that commit resolved later.
  * See docs/guide/guarantees.md#leaving-the-loop.
  */
 export const leftMessageComesDespiteCommit = exception(
   (history, { member, partition, offset, atMs }: EntryOf<'left at'>, covering: readonly CommitEntry[]) => {
-    const isDone = covering.some(
+    const next = history
+      .all('delivered')
+      .find((one) => one.partition === partition && one.atMs > atMs && one.offset >= offset);
+    if (next?.offset !== offset) return false;
+    const followsSeek = callsOf(history).some(
+      ({ request, hasResolved, endMs }) =>
+        request.kind === 'seek' &&
+        request.partition === partition &&
+        hasResolved &&
+        atMs <= endMs &&
+        endMs < next.atMs,
+    );
+    return !covering.some(
       ({ id, request }) =>
         request.form === 'stream' ||
         history
           .of(member, 'call ended')
-          .some((end) => end.id === id && end.error === null && end.atMs < atMs),
+          .some((end) => end.id === id && end.error === null && (end.atMs < atMs || followsSeek)),
     );
-    const next = history
-      .all('delivered')
-      .find((one) => one.partition === partition && one.atMs > atMs && one.offset >= offset);
-    return !isDone && next?.offset === offset;
   },
 );
 

@@ -10,7 +10,6 @@ import { lateCommitsOf, type LateCommit } from '../lateCommits';
 import {
   furthestPosition,
   lastOwnership,
-  seekOf,
   type Commit,
   type Ownership,
   type PartitionHistory,
@@ -102,14 +101,13 @@ export const memberStoredOffsetBefore = exception(
 
 /**
  * Allows `commitOffsets()` without arguments to store nothing, if the position is below the stored offset and the
- * member has done no seek since that offset was stored. A member ignores a lower offset, and warns only if the
+ * member did no seek between storing that offset and the call. A member ignores a lower offset, and warns only if the
  * application passed that offset explicitly.
  * See docs/rules/offsets.md#commit-offsets-manually.
  */
 export const positionIsBelowStoredOffset = exception((_history, commit: RequestedCommit) => {
-  const { partition, call, position, owner } = commit;
+  const { call, position, seek } = commit;
   const last = lastKnownToCaller(commit);
-  const seek = owner && seekOf(partition, owner, call.endMs);
   return (
     call.request.form !== 'listed' &&
     last !== undefined &&
@@ -126,14 +124,14 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
  * docs/rules/offsets.md#start-at-another-position.
  */
 export const refusedSeekLeavesHigherOffset = exception(
-  (history, { partition, call, owner, position, sent, current = -1 }: RequestedCommit) =>
+  (history, { partition, call, owner, seek, position, sent, current = -1 }: RequestedCommit) =>
     owner !== undefined &&
     call.request.form !== 'listed' &&
     owner.position <
       (sent.findLast((one) => one.outcome === 'stored' && one.sentMs < owner.fromMs)?.offset ?? -1) &&
     position < current &&
     refusedSeekBefore(history, partition, owner) <= owner.position &&
-    seekOf(partition, owner, call.endMs) === undefined,
+    seek === undefined,
 );
 
 /**
@@ -172,7 +170,7 @@ export const commitOfLostMessages = exception(
   (history, { partition: { name }, call, position }: RequestedCommit) => {
     const rewrite = history.rewriteOf(name);
     if (rewrite === undefined || position < rewrite.endOffset) return false;
-    const last = history.all('produced').findLast((one) => one.atMs < rewrite.atMs && one.partition === name);
+    const last = history.producedBefore(rewrite).at(-1);
     // Require only that the truncating or recreating fault (it has `refill`) has begun by the end of the call.
     // `rewrite.atMs` may be later, because a topic may be deleted long before it is created again.
     const hasBegun = history
@@ -348,9 +346,7 @@ export const lateCommitOfLostMessages = exception(
   (history, { partition, offset }: LateCommit, { toMs }: Period) => {
     const rewrite = history.rewriteOf(partition);
     if (rewrite === undefined || rewrite.atMs > toMs || offset <= rewrite.endOffset) return false;
-    const last = history
-      .all('produced')
-      .findLast((one) => one.atMs < rewrite.atMs && one.partition === partition);
+    const last = history.producedBefore(rewrite).at(-1);
     return offset <= (last?.offset ?? -1) + 1;
   },
 );
