@@ -38,6 +38,22 @@ describe('the checker of schedules with windows', () => {
     );
   });
 
+  it('expects a commit to include a reset that has passed an interrupted window', () => {
+    const committed = {
+      ...interrupted(3500),
+      start: [],
+      call: [...commitOfConnector(4500), commit(4501, 2)],
+      again: [],
+      secondEnd: [],
+      stored: [],
+    };
+    const reset: Entry = { atMs: 4400, member: 'A', type: 'reset', partition: 'a/0', from: null, to: 2 };
+    expect(brokenRules({ ...committed, reset }, MANUAL)).not.toContain('commits are stored');
+    expect(brokenRules({ ...committed, reset: { ...reset, atMs: 4600 } }, MANUAL)).toContain(
+      'commits are stored',
+    );
+  });
+
   it('accepts an early end if the member is killed during a rebalance, but not after one', () => {
     const killed: Lines = {
       ...EARLY,

@@ -55,6 +55,16 @@ const OVERTAKEN: Lines = {
 };
 const CHECK_TIMES_OUT: Lines = { ...OVERTAKEN, silence: fault(960, 1990, silenceOf('A', 'brokers')) };
 
+/** A, which has not noticed its expiry, seeks back to the second message. B delivers that just after A. */
+const BOTH_SEEK_BACK: Lines = {
+  expiry: fault(950, 951, { kind: 'expire', member: 'A' }),
+  drained: [],
+  third: read(1260, 'B', 2),
+  zombie: [...seek(1190, { offset: 1 }), ...read(1200, 'A', 1)],
+  again: read(1250, 'B', 1),
+  endOfA: event(1300, 'A', 'lost'),
+};
+
 /** A leaves its loop at the second message, and then lists that message in a commit. */
 const LEFT_AND_LISTED: Lines = {
   ...LEFT,
@@ -134,7 +144,13 @@ it.each<[string, Rule, allowed: Case, nearMiss: Case]>([
     [{ ...LEFT, ...A_SEEKS, ...B_SEEKS_BACK }],
   ],
   [
-    'a commit that stores nothing after such a message',
+    'a repeat after a seek, although a former owner has delivered the message between the two',
+    'nothing is repeated',
+    [{ ...BOTH_SEEK_BACK, seekOfB: ofB(seek(1150, { offset: 1 })) }],
+    [{ ...BOTH_SEEK_BACK, seekOfB: ofB(seek(1150, { offset: 2 })) }],
+  ],
+  [
+    'a commit that stores nothing after a left and committed message',
     'commits are stored',
     [{ ...LEFT_AND_LISTED, ...RETURNED, ...B_SEEKS_BACK }],
     [{ ...LEFT_AND_LISTED, ...RETURNED, ...B_SEEKS_BACK, ...FAILED_CALL }],

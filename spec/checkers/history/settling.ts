@@ -9,8 +9,10 @@ import {
   COORDINATED,
   event,
   fault,
+  heartbeat,
   join,
   MIGRATING,
+  MIXED,
   phase,
   read,
   survey,
@@ -69,6 +71,12 @@ const STOPPED_BETWEEN_ROUNDS: Lines = {
   joins: [join(1500, 'C', ['b/0']), join(12_000, 'A', [])],
   survey: survey(14_000, ['B'], { registered: ['A', 'B', 'C'] }),
 };
+/** C, a classic member, and D, which has Kafka 4's protocol, have stopped. One of them outlasts two session timeouts. */
+const stoppedInMixedGroup = (member: string): Lines => ({
+  classic: join(1500, 'C', []),
+  heartbeat: heartbeat(1500, 'D', []),
+  survey: [survey(14_000, ['B'], { registered: ['A', 'B', member] }), survey(17_000)],
+});
 /** C runs, but is not in the group. */
 const lockedOut = (isRefused: boolean): Lines => ({
   BROKER_RESTART,
@@ -167,6 +175,16 @@ export const NARROW: Narrow = {
     'settles',
     [badAddresses(['a', 'b', 'c'], 19_900)],
     [badAddresses(['a', 'b', 'c'], 20_000)],
+  ],
+  'a stopped member that stays in a mixed group a little longer, if it is a classic one': [
+    'settles',
+    [stoppedInMixedGroup('D'), MIXED],
+    [stoppedInMixedGroup('C')],
+  ],
+  'the same if another stopped member can have converted the group': [
+    'settles',
+    [{ ...stoppedInMixedGroup('C'), heartbeat: heartbeat(1500, 'A', []) }, MIXED],
+    [stoppedInMixedGroup('C')],
   ],
   'a cancelled return, if the member could not reach ZooKeeper': [
     'follows the commands',

@@ -96,7 +96,7 @@ function positionsBeforeUnfinished(history: History): Map<EntryOf<'call'>, Recor
 
 /**
  * Returns the window's first offset in the partition, if the call's position includes the window. After an interruption,
- * the partition may have come back at another position, or a seek may have moved it.
+ * the partition may have come back at another position, or a seek or reset may have moved it.
  */
 function startOfIncluded(
   history: History,
@@ -120,5 +120,8 @@ function startOfIncluded(
       ({ id, request }) =>
         request.kind === 'seek' && request.partition === partition && resolved.includes(id),
     );
-  return position === range.to && !hasSought ? range.from : undefined;
+  const wasReset = history
+    .of(member, 'reset')
+    .some((one) => one.partition === partition && one.atMs > interruptedMs && one.atMs <= call.atMs);
+  return position === range.to && !hasSought && !wasReset ? range.from : undefined;
 }
