@@ -44,6 +44,18 @@ export class Holder {
     this.load += owned;
   }
 
+  /**
+   * Makes the member pass on what it has just been given before what it owns. Otherwise it could trade one partition
+   * for another in every round, and its rejoins would keep a slower member from ever receiving its assignment.
+   */
+  giveOwnedLast(): void {
+    const owned = [...this.holdings.values()].filter(({ count, owned }) => count <= owned);
+    for (const holding of owned) {
+      this.holdings.delete(holding.pool);
+      this.holdings.set(holding.pool, holding);
+    }
+  }
+
   add(pool: Pool, count: number): void {
     const holding = this.holdings.get(pool) ?? { pool, holder: this, owned: 0, count: 0 };
     holding.count += count;

@@ -129,6 +129,7 @@ async function placeFree(
  */
 async function takeFromHeaviest(holders: readonly Holder[], slice: WorkSlice): Promise<void> {
   const chains = new Chains(holders, ({ count }) => count > 0);
+  for (const holder of holders) holder.giveOwnedLast();
   for (let load = holders.reduce((most, holder) => Math.max(most, holder.load), 0); load >= 2; load--) {
     if (slice.isOver) await slice.next();
     for (const giver of holders.filter((holder) => holder.load === load)) {

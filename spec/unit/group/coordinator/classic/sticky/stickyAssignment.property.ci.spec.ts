@@ -1,3 +1,4 @@
+import { keyOf } from '../../../../../../lib/common/partitionNames';
 import type { ClaimingMember } from '../../../../../../lib/group/coordinator/classic/sticky/claims';
 import { stickyAssignment } from '../../../../../../lib/group/coordinator/classic/sticky/stickyAssignment';
 import { Draw } from '../../../../../support/Draw';
@@ -67,6 +68,35 @@ describe('the sticky assignor, in random groups', () => {
 
         expect({ seed, faults, plan: [...again] }).toEqual({ seed, faults: [], plan: [...last] });
       }
+    },
+  );
+
+  // A member that gives up a partition rejoins at once, which makes the coordinator refuse a slower member's SyncGroup.
+  it.each(['equal', 'random', 'chain'] as const)(
+    'stops taking partitions from the others while slow members miss their assignments, with %s subscriptions',
+    async (subscriptions) => {
+      const endless: number[] = [];
+      for (const seed of SEEDS) {
+        const draw = new Draw(seed);
+        const group = groupOf(draw, subscriptions);
+        // The group had settled before its first members came.
+        const earlier = group.members.slice(draw.between(1, 2));
+        let members = owning(group.members, await stickyAssignment(earlier, group.partitions));
+        const slow = new Set(members.flatMap(({ memberId }) => (draw.chance(0.3) ? memberId : [])));
+
+        let isRevoking = true;
+        for (let rounds = 0; isRevoking && rounds < 50; rounds++) {
+          const plan = await round(members, group.partitions);
+          const next = members.map((one) => (slow.has(one.memberId) ? one : (owning([one], plan)[0] ?? one)));
+          isRevoking = members.some(({ owned }, index) => {
+            const kept = new Set(next[index]?.owned.map(keyOf));
+            return owned.some((at) => !kept.has(keyOf(at)));
+          });
+          members = next;
+        }
+        if (isRevoking) endless.push(seed);
+      }
+      expect(endless).toEqual([]);
     },
   );
 
