@@ -1,6 +1,7 @@
 /** Histories about commits that lower a stored offset. */
 import {
   assigned,
+  assignment,
   call,
   commit,
   commitCall,
@@ -9,9 +10,11 @@ import {
   CUT_OFF,
   DISAPPEARED,
   event,
+  expired,
   fault,
   IN_KAFKA,
   MANUAL,
+  MARKED,
   MIGRATING,
   node,
   partition,
@@ -93,6 +96,22 @@ const RENEWED_AFTER_SEEK: Lines = {
   finalCommit: [],
 };
 
+/** Long after B has left, C gets the partition, and commits its mark without an offset. */
+const MARK_OF_LATECOMER: Lines = {
+  ...SWITCHED,
+  latecomer: [
+    ...phase(89_000, 'coordinator', ['C']),
+    assignment(89_900, 'C', [partition]),
+    commit(90_000, 'C', -1, MARKED),
+  ],
+};
+/** The topic is recreated before the group's first commit, with a/0 as a new partition. B finds no offset for it. */
+const discardedOffsets = (recreatedMs: number): Lines => ({
+  recreation: { atMs: recreatedMs, type: 'rewritten', partition: 'a/1', endOffset: 0, cause: 'recreation' },
+  assignedB: assigned(1000, 'B', -1),
+  again: [commit(1010, 'B', 0), ...read(1050, 'B', 0), ...read(1060, 'B', 1)],
+});
+
 export const WRONG = {
   'offsets never go back': {
     'a copy of an outdated offset': [{ ...SWITCHED, refresh: commit(5000, 'A', 1) }, MIGRATING],
@@ -124,6 +143,21 @@ export const ALLOWED: Cases = {
 };
 
 export const NARROW: Narrow = {
+  'a mark without an offset, if the stored one has expired before': [
+    'offsets never go back',
+    [{ ...MARK_OF_LATECOMER, ...expired(95_000) }, MIGRATING],
+    [expired(80_000)],
+  ],
+  'a second start in a topic that was recreated, if the group had not committed for the old one': [
+    'offsets never go back',
+    [discardedOffsets(160), { kafka: '4' }],
+    [discardedOffsets(-100)],
+  ],
+  'the same if the brokers use KRaft': [
+    'offsets never go back',
+    [discardedOffsets(-100)],
+    [{}, { kafka: '4' }],
+  ],
   'a step back to a truncation, if a retry has stored an offset of the old log': [
     'offsets never go back',
     [RETRIED_AFTER_TRUNCATION, IN_KAFKA],

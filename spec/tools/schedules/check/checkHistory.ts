@@ -15,6 +15,7 @@ import {
 } from './commitRules';
 import { inOrder, nothingIsLostOrRepeated, oneReaderAtATime } from './deliveryRules';
 import {
+  lateMarkDiscardsNewOffsets,
   mayMisreadLog,
   newOwnerNoticesRecreationLate,
   offsetsHaveExpired,
@@ -137,7 +138,11 @@ export function checksOf(history: History): Check[] {
       ...OWNER_RULES.map((rule) => () => rule(history, partition)),
       ...offsetChecksOf(history, partition).map(
         (check) => () =>
-          [...check()].filter((violation) => !offsetsHaveExpired(history, partition, violation)),
+          [...check()].filter(
+            (violation) =>
+              !offsetsHaveExpired(history, partition, violation) &&
+              !lateMarkDiscardsNewOffsets(history, partition, violation),
+          ),
       ),
     ]),
   ];

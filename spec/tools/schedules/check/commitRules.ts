@@ -10,6 +10,7 @@ import {
   lowerCommitWaitedForSeek,
   markAfterCancelledReturn,
   markBeforeStart,
+  markFollowsExpiry,
   mayBeDelayedCommit,
   mayNotKnowOfLoss,
   mayRepeatAfterRelease,
@@ -124,7 +125,8 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
       (one, at) => at < index && one.store === commit.store && !commitsOverlap(history, one, commit),
     );
     if (before === undefined || before.offset <= commit.offset) continue;
-    if (offsetWasDeletedWithTopic(history, before, commit)) continue;
+    if (offsetWasDeletedWithTopic(history, before, commit) || markFollowsExpiry(history, before, commit))
+      continue;
     // `commit` is not to blame if a delayed commit had already lowered the offset after `before`. In a migration, the
     // delayed commit may be in either store, because the lowered offset gets copied to the other store.
     const isAlreadyLower = delayed.some(

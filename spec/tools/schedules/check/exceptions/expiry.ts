@@ -5,7 +5,7 @@
  */
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
-import type { Ownership, PartitionHistory } from '../PartitionHistory';
+import type { Commit, Ownership, PartitionHistory } from '../PartitionHistory';
 import type { Rule, Violation } from '../Violation';
 
 /**
@@ -94,6 +94,20 @@ function lastDelivery(
 ): EntryOf<'delivered'> | undefined {
   return history.of(member, 'delivered').findLast((one) => one.atMs <= toMs && one.partition === partition);
 }
+
+/**
+ * Allows a migrating member to commit its mark with -1 ("no offset") after the stored offset has expired. It does that
+ * before it starts the partition, so `offsetsHaveExpired` does not apply yet.
+ * See docs/rules/delivery.md#how-long-offsets-last and docs/rules/migrating.md#starting-without-zookeeper.
+ */
+export const markFollowsExpiry = exception(
+  (history, before: Commit, { partition, offset, isMarked = false, sentMs }: Commit) =>
+    isMarked &&
+    offset < 0 &&
+    history
+      .all('offset expired')
+      .some((one) => one.partition === partition && before.atMs < one.atMs && one.atMs < sentMs),
+);
 
 const REPEAT_RULES: readonly Rule[] = ['nothing is repeated', 'offsets never go back'];
 

@@ -7,7 +7,7 @@ import { usesZookeeper, type Fault } from '../../plan/Schedule';
 import { callsFor } from '../calls';
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Rules } from '../History';
-import type { Commit, Ownership, Skip } from '../PartitionHistory';
+import type { Commit, Ownership, PartitionHistory, Skip } from '../PartitionHistory';
 import type { RewrittenLog } from '../RewrittenLog';
 import type { Violation } from '../Violation';
 
@@ -276,6 +276,28 @@ export const newOwnerNoticesRecreationLate = exception(
         .find((one) => one.atMs >= rewrite.atMs && topicOf(one.partition) === topic);
       return knewOldTopic && reset?.from === null && reset.atMs >= fromMs && reset.atMs <= toMs;
     });
+  },
+);
+
+/**
+ * On KRaft brokers, allows repeats after an owner has found no offset, if the topic was recreated before the group had
+ * committed for it in ZooKeeper. No old topic id is stored then, so a new member commits without marking the recreation,
+ * and the mark of a member that notices it later discards those offsets.
+ * See "before the group's first commit" in docs/rules/delivery.md#how-a-recreation-is-detected.
+ */
+export const lateMarkDiscardsNewOffsets = exception(
+  (history, { name, ownerships }: PartitionHistory, { rule, atMs }: Violation) => {
+    if (rule !== 'nothing is repeated' && rule !== 'offsets never go back') return false;
+    const isOfTopic = ({ partition }: { partition: string }): boolean => topicOf(partition) === topicOf(name);
+    const recreation = history.all('rewritten').find((one) => one.cause === 'recreation' && isOfTopic(one));
+    const first = history
+      .all('commit')
+      .find((one) => one.store === 'zookeeper' && one.outcome === 'stored' && isOfTopic(one));
+    if (history.rules.kafka !== '4' || recreation === undefined || first === undefined) return false;
+    return (
+      first.atMs > recreation.atMs &&
+      ownerships.some(({ position, fromMs }) => position < 0 && first.atMs < fromMs && fromMs <= atMs)
+    );
   },
 );
 
