@@ -1,10 +1,11 @@
 import { checkHistory } from '../tools/schedules/check/checkHistory';
 import type { Entry } from '../tools/schedules/check/History';
+import { partitionHistories } from '../tools/schedules/check/partitionHistories';
 import type { Rule } from '../tools/schedules/check/Violation';
 import { CI_SEEDS } from '../tools/schedules/command/ciSeeds';
 import { readOptions } from '../tools/schedules/command/readOptions';
 import { scheduleOf } from '../tools/schedules/plan/scheduleOf';
-import { MANUAL, type Case, type Lines } from './history/support';
+import { assigned, MANUAL, type Case, type Lines } from './history/support';
 import {
   attempt,
   commit,
@@ -52,6 +53,28 @@ describe('the checker of schedules with windows', () => {
     expect(brokenRules({ ...committed, reset: { ...reset, atMs: 4600 } }, MANUAL)).toContain(
       'commits are stored',
     );
+  });
+
+  it('lets a window wait for the commit of a rebalance that never ends, but not after one', () => {
+    const killed: Lines = { stored: { atMs: 5000, member: 'A', type: 'killed' }, attempt: attempt(1050) };
+    expect(brokenRules(killed)).not.toContain('late commits follow');
+    const rebalanced: Entry = { atMs: 1060, member: 'A', type: 'rebalanced' };
+    expect(brokenRules({ ...killed, rebalanced })).toContain('late commits follow');
+  });
+
+  it('starts a returning partition before an interrupted window, unless a seek has passed that', () => {
+    const startsOf = (error: string | null): number[] | undefined => {
+      const back: Entry[] = [
+        { atMs: 4500, member: 'A', type: 'released', partitions: ['a/0'] },
+        assigned(4600, 'A', 2),
+      ];
+      const [partition] = partitionHistories(
+        historyOf({ ...interrupted(3500), seek: seek(4400, error), back }),
+      );
+      return partition?.ownerships.map(({ position }) => position);
+    };
+    expect(startsOf('NOT_OWNED: why')).toEqual([0, 0, 0]);
+    expect(startsOf(null)).toEqual([0, 0, 2]);
   });
 
   it('accepts an early end if the member is killed during a rebalance, but not after one', () => {

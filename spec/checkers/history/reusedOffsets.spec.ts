@@ -1,5 +1,6 @@
 /** Histories in which an offset occurs twice: in an old and a new log, or before and after a seek. */
 import type { Entry } from '../../tools/schedules/check/History';
+import { partitionHistories } from '../../tools/schedules/check/partitionHistories';
 import type { Rule } from '../../tools/schedules/check/Violation';
 import {
   assigned,
@@ -9,6 +10,7 @@ import {
   commitCall,
   event,
   fault,
+  historyOf,
   IN_KAFKA,
   LEFT,
   leftAt,
@@ -182,4 +184,17 @@ it.each<[string, Rule, allowed: Case, nearMiss: Case]>([
 ])('accepts %s', (_, rule, allowed, nearMiss) => {
   expect(brokenRules(...allowed)).toEqual([]);
   expect(brokenRules(...nearMiss)).toContain(rule);
+});
+
+it.each([
+  ['at its left message, if nobody else had it meanwhile', 'A', 1],
+  ['after its left message, if another member has committed that meanwhile', 'B', 2],
+])('starts a partition that returns to a member twice %s', (_, between, position) => {
+  const returns = [
+    [assigned(940, between, 1), event(950, between, 'released')],
+    [assigned(960, 'A', 2), event(970, 'A', 'released')],
+    [assigned(980, 'A', 2), event(990, 'A', 'released')],
+  ].flat();
+  const [history] = partitionHistories(historyOf({ ...LEFT, returns }));
+  expect(history?.ownerships.find(({ fromMs }) => fromMs === 980)?.position).toBe(position);
 });

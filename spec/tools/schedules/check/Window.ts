@@ -77,6 +77,24 @@ export function rangeOf(
   return from === undefined ? undefined : { from, to: (offsets.at(-1) ?? from) + 1 };
 }
 
+/** Whether a seek or reset has moved the partition's position between the window's interruption and `byMs`. */
+export function wasPassed(
+  history: History,
+  { member, interruptedMs }: Window,
+  partition: string,
+  byMs: number,
+): boolean {
+  const seeks = history
+    .of(member, 'call')
+    .flatMap(({ id, request }) => (request.kind === 'seek' && request.partition === partition ? id : []));
+  return history
+    .of(member, 'call ended', 'reset')
+    .filter(({ atMs }) => atMs > interruptedMs && atMs <= byMs)
+    .some((one) =>
+      one.type === 'reset' ? one.partition === partition : one.error === null && seeks.includes(one.id),
+    );
+}
+
 /** The periods in which the application kept the window's stream from delivering: by work, or by having no loop. */
 export function busyPeriodsOf({ opened, waits, closedMs, restartedMs }: Window): Period[] {
   const starts = [opened.atMs, ...waits.map(({ toMs }) => toMs)];

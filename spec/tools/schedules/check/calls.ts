@@ -1,7 +1,7 @@
 import type { EntryOf, History, Period } from './History';
 import { lateCommitsOf } from './lateCommits';
 import { isDeclaredDone, loopItemsOf, type CommitEntry } from './LoopItem';
-import { partitionsOf, rangeOf, windowsOf, type Window } from './Window';
+import { partitionsOf, rangeOf, wasPassed, windowsOf, type Window } from './Window';
 
 /** A seek or commit that lasts longer than this counts as slow. On a fast network, its requests take far less time. */
 export const CALL_LIMIT_MS = 350;
@@ -104,24 +104,9 @@ function startOfIncluded(
   call: CommitEntry,
   partition: string,
 ): number | undefined {
-  const { member, interruptedMs } = window;
   const range = rangeOf(window, partition, call.atMs);
   const position = call.request.positions[partition] ?? -1;
   if (range === undefined || position <= range.from || position > range.to) return undefined;
-  if (call.atMs <= interruptedMs) return range.from;
-  const resolved = history
-    .of(member, 'call ended')
-    .flatMap(({ id, error, atMs }) =>
-      error === null && atMs > interruptedMs && atMs <= call.atMs ? id : [],
-    );
-  const hasSought = history
-    .of(member, 'call')
-    .some(
-      ({ id, request }) =>
-        request.kind === 'seek' && request.partition === partition && resolved.includes(id),
-    );
-  const wasReset = history
-    .of(member, 'reset')
-    .some((one) => one.partition === partition && one.atMs > interruptedMs && one.atMs <= call.atMs);
-  return position === range.to && !hasSought && !wasReset ? range.from : undefined;
+  if (call.atMs <= window.interruptedMs) return range.from;
+  return position === range.to && !wasPassed(history, window, partition, call.atMs) ? range.from : undefined;
 }

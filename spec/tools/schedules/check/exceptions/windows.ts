@@ -1,5 +1,6 @@
 /** Cases in which the checker relaxes its rules for windows. */
 import { exception, tolerance } from '../Exception';
+import type { History } from '../History';
 import type { LateCommit } from '../lateCommits';
 import { stoppedMs, type Ownership } from '../PartitionHistory';
 import type { Window } from '../Window';
@@ -51,18 +52,22 @@ export const windowEndsBeforeNotice = exception(
  * Allows a window to end early if its member was rebalancing then, and was killed or lost partitions before the drain was over.
  * Limit of the measurement: the history shows that a rebalance has stopped partitions only when its drain is over.
  */
-export const drainIsNotRecorded = exception((history, { member, readMs }: Window) => {
-  const before = history.of(member, 'attempt', 'rebalanced').findLast(({ atMs }) => atMs <= readMs);
-  const after = history.of(member, 'drained', 'lost', 'killed').find(({ atMs }) => atMs > readMs);
+export const drainIsNotRecorded = exception((history, { member, readMs }: Window) =>
+  isInUnfinishedDrain(history, member, readMs),
+);
+
+function isInUnfinishedDrain(history: History, member: string, atMs: number): boolean {
+  const before = history.of(member, 'attempt', 'rebalanced').findLast((one) => one.atMs <= atMs);
+  const after = history.of(member, 'drained', 'lost', 'killed').find((one) => one.atMs > atMs);
   return before?.type === 'attempt' && after !== undefined && after.type !== 'drained';
-});
+}
 
 /**
  * Allows a window that is done during a rebalance or shutdown to wait for the last commit of its partition, unless the
- * application has asked for a commit.
+ * application has asked for a commit. That commit never comes if the member is killed or loses its session during the drain.
  * See "waits for your function, and commits" in docs/rules/windows.md#rebalances-shutdowns-and-lost-sessions.
  */
 export const windowWaitsForLastCommit = exception(
-  (_history, owner: Ownership, { isAskedFor, fromMs }: LateCommit) =>
-    !isAskedFor && stoppedMs(owner) <= fromMs,
+  (history, owner: Ownership, { isAskedFor, fromMs }: LateCommit) =>
+    !isAskedFor && (stoppedMs(owner) <= fromMs || isInUnfinishedDrain(history, owner.member, fromMs)),
 );
