@@ -28,11 +28,12 @@ export const LOOPS: readonly ClientName[] = [
 
 /**
  * Shorter versions of three workloads. A machine's speed drifts over time, so many short before/after runs give a more
- * accurate comparison than a few long runs.
+ * accurate comparison than a few long runs. But a run must be long enough for one full garbage collection to stay well
+ * below the tolerance, because 2 MB more or less on the heap decide whether that happens.
  */
 const SHORTENED: Readonly<Record<string, Partial<Cell>>> = {
   'live-12-2000': { messages: 5000, warmUpMessages: 6000 },
-  'backlog-100-none': { messages: 1_000_000 },
+  'backlog-100-none': { messages: 3_000_000 },
   'backlog-1024-none': { messages: 300_000 },
 };
 
