@@ -433,8 +433,8 @@ it('Memory keeps growing', async () => {
   expect(withViews.arrayBuffers - withCopies.arrayBuffers).toBeGreaterThan(16 * MIB);
 });
 
-it('Shutdown is slow', async () => {
-  const heading = 'Shutdown is slow';
+it('Shutdown is slow, or the process does not exit', async () => {
+  const heading = 'Shutdown is slow, or the process does not exit';
   await using group = await billing('coordinator');
   group.cluster.produce('orders', ['a', 'b']);
   const shutDownInLoop = async (wait?: (member: LocalMember) => Promise<unknown>): Promise<string[]> => {
