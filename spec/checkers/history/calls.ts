@@ -43,6 +43,13 @@ const HELD_UP: Lines = {
     { error: 'NOT_OWNED' },
   ),
 };
+/** A's loop body asks for a commit after A has lost the partition. */
+const CALL_AFTER_LOSS: Lines = {
+  ...REPEATED,
+  CUT_OFF,
+  endOfA: event(930, 'A', 'lost'),
+  call: call(940, 1600, { kind: 'commit', positions: {}, form: 'connector' }, { place: 'work', partition }),
+};
 const refusedAfterLateJoin = (atMs: number): Case => [
   { ...LATE_JOIN, call: rejected(atMs, COMMIT, 'COMMIT_FAILED').map((one) => ({ ...one, member: 'B' })) },
   { ...MIGRATING, ...IN_KAFKA },
@@ -90,18 +97,7 @@ export const WRONG = {
   'no call holds up a rebalance': {
     'a seek from a loop body that outlasts the drain': [HELD_UP],
     'a commit from a loop body that outlasts the drain after a lost session': [
-      {
-        ...REPEATED,
-        CUT_OFF,
-        drained: { atMs: 1500, member: 'A', type: 'drained', sinceMs: 1000 },
-        endOfA: event(930, 'A', 'lost'),
-        call: call(
-          940,
-          1600,
-          { kind: 'commit', positions: {}, form: 'connector' },
-          { place: 'work', partition },
-        ),
-      },
+      { ...CALL_AFTER_LOSS, drained: { atMs: 1500, member: 'A', type: 'drained', sinceMs: 1000 } },
     ],
     'a commit from a listener that outlasts its limit': [
       {
@@ -137,32 +133,9 @@ export const ALLOWED: Cases = {
     },
   ],
   'a call of a lost owner that the next rebalance does not wait for': [
-    {
-      ...REPEATED,
-      CUT_OFF,
-      drained: { atMs: 1000, member: 'A', type: 'drained', sinceMs: 1000 },
-      endOfA: event(930, 'A', 'lost'),
-      call: call(
-        940,
-        1600,
-        { kind: 'commit', positions: {}, form: 'connector' },
-        { place: 'work', partition },
-      ),
-    },
+    { ...CALL_AFTER_LOSS, drained: { atMs: 1000, member: 'A', type: 'drained', sinceMs: 1000 } },
   ],
-  'a call of a lost owner after a drain that has ended': [
-    {
-      ...REPEATED,
-      CUT_OFF,
-      endOfA: event(930, 'A', 'lost'),
-      call: call(
-        940,
-        1600,
-        { kind: 'commit', positions: {}, form: 'connector' },
-        { place: 'work', partition },
-      ),
-    },
-  ],
+  'a call of a lost owner after a drain that has ended': [CALL_AFTER_LOSS],
   'a seek that is lost with its owner': [
     { seek: seek(925, { offset: 1 }), endOfA: event(930, 'A', 'killed') },
   ],

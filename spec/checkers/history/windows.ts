@@ -9,29 +9,14 @@ import {
 } from '../../tools/schedules/check/History';
 import type { Rule } from '../../tools/schedules/check/Violation';
 import { DEFAULT_GROUP } from '../../tools/schedules/plan/Schedule';
-import { commit as commitOf, MANUAL, type Case, type Lines } from './support';
+import { commit as commitOf, MANUAL, started as startedOf, type Case, type Lines } from './support';
 
 const [member, partition, thread] = ['A', 'a/0', 'A-0'];
 const RULES: Rules = { ...DEFAULT_GROUP, drainMs: 3000, kafka: '3.9', slackMs: 0 };
 const HOUR_MS = 3_600_000;
 
-const started = (more: Partial<EntryOf<'started'>> = {}): Entry => ({
-  atMs: -1,
-  member,
-  type: 'started',
-  loop: 'forEachWindow',
-  order: 'partition',
-  concurrency: 1,
-  isCooperative: false,
-  topics: ['a'],
-  latency: { frameMs: 0, writeMs: 0 },
-  marks: false,
-  fillMs: 0,
-  decodeMs: 0,
-  hasLittleMemory: false,
-  hasListener: false,
-  ...more,
-});
+const started = (more: Partial<EntryOf<'started'>> = {}): Entry =>
+  startedOf(member, { loop: 'forEachWindow', ...more });
 const assigned = (atMs: number, position: number, more = { partition, thread }): EntryOf<'assigned'> => ({
   atMs,
   member,

@@ -40,6 +40,9 @@ export type Rule =
   | 'shutdown in time'
   | 'nothing is left';
 
+/** The rules that a group breaks when it reads messages again. */
+export const REPEAT_RULES: readonly Rule[] = ['nothing is repeated', 'offsets never go back'];
+
 export interface Violation {
   readonly rule: Rule;
   readonly atMs: number;

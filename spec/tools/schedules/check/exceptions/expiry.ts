@@ -6,7 +6,7 @@
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Period } from '../History';
 import type { Commit, Ownership, PartitionHistory } from '../PartitionHistory';
-import type { Rule, Violation } from '../Violation';
+import { REPEAT_RULES, type Violation } from '../Violation';
 
 /**
  * Allows an offset in Kafka to expire if the partition's owner is in a ZooKeeper group with
@@ -108,8 +108,6 @@ export const markFollowsExpiry = exception(
       .all('offset expired')
       .some((one) => one.partition === partition && before.atMs < one.atMs && one.atMs < sentMs),
 );
-
-const REPEAT_RULES: readonly Rule[] = ['nothing is repeated', 'offsets never go back'];
 
 /**
  * Allows repeats, skips and jumps of the stored offset in a partition, once offsets of its topic have expired and an

@@ -9,7 +9,7 @@ import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Rules } from '../History';
 import type { Commit, Ownership, PartitionHistory, Skip } from '../PartitionHistory';
 import type { RewrittenLog } from '../RewrittenLog';
-import type { Violation } from '../Violation';
+import { REPEAT_RULES, type Violation } from '../Violation';
 
 /**
  * Whether members may have confused the log from before a truncation or recreation with the log after it. The checker
@@ -258,7 +258,7 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
  */
 export const newOwnerNoticesRecreationLate = exception(
   (history, log: RewrittenLog, { rule, atMs }: Violation) => {
-    if (rule !== 'nothing is repeated' && rule !== 'offsets never go back') return false;
+    if (!REPEAT_RULES.includes(rule)) return false;
     const { partition, rewrite } = log;
     const topic = topicOf(partition.name);
     return partition.ownerships.some((owner) => {
@@ -287,7 +287,7 @@ export const newOwnerNoticesRecreationLate = exception(
  */
 export const lateMarkDiscardsNewOffsets = exception(
   (history, { name, ownerships }: PartitionHistory, { rule, atMs }: Violation) => {
-    if (rule !== 'nothing is repeated' && rule !== 'offsets never go back') return false;
+    if (!REPEAT_RULES.includes(rule)) return false;
     const isOfTopic = ({ partition }: { partition: string }): boolean => topicOf(partition) === topicOf(name);
     const recreation = history.all('rewritten').find((one) => one.cause === 'recreation' && isOfTopic(one));
     const first = history
