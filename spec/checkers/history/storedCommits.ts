@@ -14,6 +14,7 @@ import {
   fault,
   join,
   LEFT,
+  leftAt,
   LOST,
   MANUAL,
   MARKED,
@@ -69,6 +70,16 @@ const commitDuringReplay = (doneMs: number): Lines => ({
   again: read(170, 'A', 0, doneMs),
   call: commitCall(175, 1, 'connector'),
 });
+/** A goes back to the first message, leaves its loop there, and makes a call at 300 that sends no request. */
+const LEFT_DURING_REPLAY: Lines = {
+  ...BY_HAND,
+  started: started('A', {}),
+  seek: seek(160, { offset: 0 }),
+  second: leftAt(170, 0, 180),
+  idleCall: commitCall(300, 1, 'connector'),
+  assignedB: assigned(1000, 'B', 1),
+};
+const BACK_AT_STORED_OFFSET: Lines = { away: [event(200, 'A', 'released'), assigned(250, 'A', 1)] };
 /** Only the automatic commit at the release stores the second message. */
 const SLOW_LATE_COMMIT: Lines = {
   ...LATE_COMMIT,
@@ -144,6 +155,8 @@ export const ALLOWED: Cases = {
 };
 
 export const NARROW: Narrow = {
+  'a commit that leaves the stored offset above a left message, if the seek back was in an earlier ownership':
+    ['commits are stored', [LEFT_DURING_REPLAY, MANUAL], [BACK_AT_STORED_OFFSET]],
   'a commit that sends nothing, if a late commit of the stored offset has joined it before its end': [
     'commits are stored',
     [commitDuringReplay(181)],

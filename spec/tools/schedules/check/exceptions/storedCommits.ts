@@ -7,6 +7,7 @@ import { CALL_LIMIT_MS, callsOf, isCommit } from '../calls';
 import { exception, tolerance } from '../Exception';
 import { commitLimitMs, topicOf, TRANSIT_MS, type Period } from '../History';
 import { lateCommitsOf, type LateCommit } from '../lateCommits';
+import { isCommitEntry } from '../LoopItem';
 import {
   furthestPosition,
   lastOwnership,
@@ -115,6 +116,17 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
     last.sentMs >= (seek?.atMs ?? 0)
   );
 });
+
+/**
+ * Allows `commitOffsets()` without arguments to store nothing, if the member reports the stored offset as its position,
+ * and has done no seek since it got the partition. A message at which it left its loop is then below that offset, as
+ * after an uncommitted seek back in an earlier ownership. A member ignores a lower offset.
+ * See docs/rules/offsets.md#commit-offsets-manually.
+ */
+export const leftMessageIsBelowStoredOffset = exception(
+  (_history, { partition, call: { entry }, seek, current }: RequestedCommit) =>
+    seek === undefined && isCommitEntry(entry) && entry.request.positions[partition.name] === current,
+);
 
 /**
  * Allows `commitOffsets()` without arguments to store nothing, if a rejected seek made the member restart below the
