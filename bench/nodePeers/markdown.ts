@@ -6,7 +6,7 @@ import { ratioText, speedText } from '../throughput/markdown';
 import { ratioIn, speed } from '../throughput/medians';
 import { CHART_FILE } from './chart';
 import { fastestIn, type PeerFigures } from './measurePeers';
-import { LABELS, NODE_PEERS, OURS, SWEEP_PERCENT, type NodePeer } from './plan';
+import { LABELS, NODE_PEERS, OURS, type NodePeer } from './plan';
 
 export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
   const rows = LABELS.map(([client, label]) => [
@@ -27,7 +27,7 @@ export function peersReport({ peers, sweeps, cells }: PeerFigures): Report {
     '',
     '### Settings of the Node clients',
     '',
-    `Each of these was tried once, with ${SWEEP_PERCENT}% of the messages. "Tuned" is the fastest in each cell, which is in bold. Single runs vary, so one that comes close may be as good. To commit only at its interval, kafkajs also has \`autoCommit=false\` and calls \`commitOffsetsIfNecessary\`.`,
+    'Each of these was tried once. "Tuned" is the fastest in each cell, which is in bold. Single runs vary, so one that comes close may be as good. To commit only at its interval, kafkajs also has `autoCommit=false` and calls `commitOffsetsIfNecessary`.',
     '',
     ...table(
       ['client', 'settings', ...sweeps.map(({ name }) => name)],

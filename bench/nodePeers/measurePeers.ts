@@ -9,7 +9,7 @@ import type { BenchResults, CellResult } from '../results';
 import { withCluster, type Surroundings } from '../surroundings';
 import { FRANZ_GO_ROUNDS } from '../throughput/checks';
 import { withMaxRounds } from '../throughput/plan';
-import { LABELS, NODE_PEERS, OURS, PEER_CELLS, SWEEP_PERCENT } from './plan';
+import { LABELS, NODE_PEERS, OURS, PEER_CELLS } from './plan';
 
 export interface PeerFigures extends Pick<BenchResults, 'peers' | 'cells'> {
   /**
@@ -39,7 +39,8 @@ export async function measurePeers(
       const isInstalled = (client: Client): boolean => canRead(client, cell);
       // Run this package's client first, so that the broker is warm when the first candidate settings are tried.
       const tried = [clientNamed(OURS), ...candidates].filter(isInstalled);
-      const sweep = await measureCell(surroundings, scaled(cell, SWEEP_PERCENT), tried, 1);
+      // The trials read the whole topic. A shorter run mostly measures warming up, and can choose settings at half the speed.
+      const sweep = await measureCell(surroundings, cell, tried, 1);
       const clients = LABELS.map(([name]) => ({
         ...withMaxRounds(clientNamed(name), rounds),
         settings: fastestIn(sweep, name),

@@ -8,9 +8,6 @@ import type { ClientName } from '../clientTable';
  */
 export const PEER_CELLS = CELLS.filter((cell) => isMainCell(cell) && cell.codec === 'none');
 
-/** The size of the trial runs that find each client's fastest settings, as a percentage of the full message count. */
-export const SWEEP_PERCENT = 20;
-
 export interface NodePeer {
   readonly name: 'platformatic' | 'kafkajs' | 'confluent';
   readonly label: string;
