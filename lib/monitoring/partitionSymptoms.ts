@@ -7,12 +7,14 @@ import { isTemporary } from '../offsets/OffsetStore';
 import type { ConnectorStream } from '../stream/MessageStream';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import { queuedIn } from './Metrics';
-import type { HealthProblemCode, Symptom } from './problems';
+import { PROBLEMS, type HealthProblemCode, type Symptom } from './problems';
 
 const LOADING_ADVICE =
   "Check what the module's top level is waiting for. If loading fails and is retried, the log has the error.";
 const SLOW_HANDLER_ADVICE =
   'Check that a loop reads the stream, and process its messages faster or raise max.poll.interval.ms. It gets partitions again when it asks for a message.';
+const FAILING_LOOPS_ADVICE =
+  'Remove the cause of the error that ends the loops, or skip the message with seek() before the next loop.';
 /** A broker's CORRUPT_MESSAGE is retried and may pass, so it is not reported at once like other failed partitions. */
 const CORRUPT_AT_BROKER = {
   thresholdMs: 5_000,
@@ -91,10 +93,7 @@ export function* streamSymptoms(
   owned: readonly PartitionTopicInfo[],
 ): Generator<Symptom> {
   const code = 'STREAM_STALLED';
-  const waiting = groupBy(
-    owned.filter((partition) => !partition.isPaused && partition.failure === null && queuedIn(partition) > 0),
-    ({ queue }) => queue,
-  );
+  const ownedByQueue = groupBy(owned, ({ queue }) => queue);
   for (const stream of streams) {
     const { name, queue, pollCount, isWaiting, hasLoop, isPaused, oldestTasks, loadingModule } = stream;
     if (loadingModule !== null) {
@@ -111,6 +110,8 @@ export function* streamSymptoms(
       };
       continue;
     }
+    const own = ownedByQueue.get(queue) ?? [];
+    if (!isPaused) yield* failingLoopSymptoms(stream, own);
     const what = hasLoop
       ? 'has not finished its current message or batch'
       : 'has no loop that reads its messages';
@@ -123,11 +124,35 @@ export function* streamSymptoms(
       const subject = `${keyOf(at)} at offset ${at.offset}`;
       yield { code, subject, partitions: [at], message: `${name} has not finished processing ${subject}` };
     }
-    const partitions = waiting.get(queue) ?? [];
+    const partitions = own.filter((one) => !one.isPaused && one.failure === null && queuedIn(one) > 0);
     // A stream has work if it has queued messages or the application is processing a message. Both must be checked,
     // because a rebalance can empty the queue while a message is being processed.
     const hasWork = stream.inProgress !== null || partitions.length > 0;
     if (oldestTasks.length > 0 || isPaused || isWaiting || !hasWork) continue;
     yield { code, subject: `${name} ${pollCount}`, partitions, message: `${name} ${what}` };
   }
+}
+
+/** Yields a symptom if the stream's new loops keep failing at the same messages. */
+function* failingLoopSymptoms(
+  { name, loopFailures }: ConnectorStream,
+  owned: readonly PartitionTopicInfo[],
+): Generator<Symptom> {
+  const partitions: PartitionTopicInfo[] = [];
+  let sinceMs = Infinity;
+  for (const partition of owned) {
+    const firstMs = loopFailures.failingSince(partition, PROBLEMS.STREAM_STALLED.thresholdMs);
+    if (firstMs === null) continue;
+    partitions.push(partition);
+    sinceMs = Math.min(sinceMs, firstMs);
+  }
+  if (partitions.length === 0) return;
+  yield {
+    code: 'STREAM_STALLED',
+    subject: `${name} failing`,
+    sinceMs,
+    partitions,
+    message: `the loops of ${name} keep failing at the same messages of ${namesOf(partitions)}`,
+    advice: FAILING_LOOPS_ADVICE,
+  };
 }

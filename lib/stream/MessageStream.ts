@@ -36,6 +36,7 @@ import {
   type LoopSource,
   type UnfinishedWindow,
 } from './Loop';
+import { LoopFailures } from './LoopFailures';
 import { MessageReadable } from './MessageReadable';
 import type { PartitionTopicInfo, Selection } from './partition/PartitionTopicInfo';
 import { PullLoop } from './PullLoop';
@@ -72,6 +73,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
   /** The unfinished calls of `forEachInThread`. Each outlasts its loop, until its thread has exited. */
   readonly threadCalls = new Set<Promise<void>>();
   readonly interrupted = new InterruptedWork(() => this.queue.lineUpAll());
+  readonly loopFailures = new LoopFailures();
 
   #loop: Loop<K, V> | null = null;
   /** The result of `toReadable` for each loop that it has created. */
@@ -116,7 +118,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
     this.topic = settings.topic;
     this.queue = new BlockingQueue({ ...settings, wakeLoop: this.wake });
     this.decoder = new MessageDecoder(settings);
-    this.#leftMessages = new LeftMessages(settings);
+    this.#leftMessages = new LeftMessages(settings, this.loopFailures);
     this.ends = new EndOffsets(settings.logger, () => this.#isSettled && !this.#isLeftOut, this.wake);
     if (settings.commitsAutomatically) refusePipelines(this);
   }
@@ -177,6 +179,7 @@ export class MessageStream<K, V> implements KafkaStream<K, V>, LoopSource<K, V> 
 
   resume(...given: readonly unknown[]): void {
     this.#warnOfArguments('resume', given);
+    if (this.#isPaused) this.loopFailures.clear();
     this.#isPaused = false;
     this.wake();
   }

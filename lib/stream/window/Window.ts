@@ -1,7 +1,9 @@
 import { ConnectorError } from '../../common/errors';
-import type { MessageBatch, MessageWindow } from '../../common/types';
+import { keyOf } from '../../common/partitionNames';
+import type { MessageBatch, MessageWindow, TopicPartition } from '../../common/types';
 import type { UnfinishedWindow } from '../Loop';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
+import { messagesOf } from './messagesOf';
 
 const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
 
@@ -33,15 +35,23 @@ interface WindowSource<K, V> {
   readonly onEnd: () => void;
 }
 
+/** The offsets of a batch's first and last messages. */
+interface BatchRange extends TopicPartition {
+  readonly first: number;
+  readonly last: number;
+}
+
 /** A window, from its first batch until the call for it has ended. */
 export class Window<K, V> implements UnfinishedWindow {
   readonly #source: WindowSource<K, V>;
   readonly #startMs: number;
   readonly #partitions = new Set<PartitionTopicInfo>();
+  readonly #keys = new Set<string>();
   readonly #aborter = new AbortController();
   #state: State = 'open';
   /** The batch that has opened the window, until the reader has taken it. */
   #first: MessageBatch<K, V> | null = null;
+  #lastRead: BatchRange | null = null;
   #hasReader = false;
   #timer: NodeJS.Timeout | undefined;
   #onProcessed: (() => void) | null = null;
@@ -67,17 +77,40 @@ export class Window<K, V> implements UnfinishedWindow {
     return this.#aborter.signal;
   }
 
+  /** The batch that the reader has taken last. Null if it has taken none. */
+  get lastRead(): BatchRange | null {
+    return this.#lastRead;
+  }
+
   add(partition: PartitionTopicInfo): void {
+    if (this.#partitions.has(partition)) return;
     this.#partitions.add(partition);
+    this.#keys.add(keyOf(partition));
+  }
+
+  /** Compares names, because a partition that has come back to this member may have a new object. */
+  has(at: TopicPartition): boolean {
+    return this.#keys.has(keyOf(at));
   }
 
   /** Returns the application's view of the window, which begins with this batch. */
   present(first: MessageBatch<K, V>): MessageWindow<K, V> {
     this.#first = first;
-    return { periodStart: new Date(this.#startMs), end: this.end, [Symbol.asyncIterator]: this.#newReader };
+    return {
+      periodStart: new Date(this.#startMs),
+      messages: () => messagesOf(this.#newReader()),
+      batches: () => this.#newReader(),
+      end: this.end,
+    };
   }
 
   readonly end = (): void => this.#enter('ended');
+
+  /** Ends the window if the clock has left its period. Its timer does not notice a step of the clock, or a suspension. */
+  endIfOver(nowMs: number): void {
+    const { periodMs } = this.#source;
+    if (periodMs !== undefined && nowMs - (nowMs % periodMs) !== this.#startMs) this.end();
+  }
 
   abort(reason: ConnectorError): void {
     this.end();
@@ -94,13 +127,13 @@ export class Window<K, V> implements UnfinishedWindow {
     this.#onProcessed = callback;
   }
 
-  /**
-   * Called when the call for the window has resolved in time.
-   *
-   * @throws ConnectorError WINDOW_UNFINISHED
-   */
-  finish(): void {
+  /** @throws ConnectorError WINDOW_UNFINISHED unless exactly one reader has read the window to its end */
+  assertRead(): void {
     if (this.#state !== 'read') throw this.#unfinishedError();
+  }
+
+  /** Called when the call for the window has succeeded in time. */
+  finish(): void {
     this.markProcessed();
     this.#onProcessed?.();
   }
@@ -122,12 +155,13 @@ export class Window<K, V> implements UnfinishedWindow {
 
   /** Reads the clock again when the timer fires. If that is early, the rest of the period would get a second window. */
   #endAfter(periodMs: number): void {
-    const passedMs = Date.now() - this.#startMs;
-    if (passedMs < 0 || passedMs >= periodMs) this.end();
-    else this.#timer = setTimeout(() => this.#endAfter(periodMs), periodMs - passedMs);
+    const nowMs = Date.now();
+    const restMs = this.#startMs + periodMs - nowMs;
+    this.endIfOver(nowMs);
+    if (this.isOpen) this.#timer = setTimeout(() => this.#endAfter(periodMs), restMs);
   }
 
-  readonly #newReader = (): AsyncIterableIterator<MessageBatch<K, V>> => {
+  #newReader(): AsyncIterableIterator<MessageBatch<K, V>> {
     // A second reader would get only the rest, so the retry of a failed write would seem to succeed.
     if (this.#hasReader) this.#enter('spoiled');
     this.#hasReader = true;
@@ -140,7 +174,7 @@ export class Window<K, V> implements UnfinishedWindow {
       [Symbol.asyncIterator]: () => reader,
     };
     return reader;
-  };
+  }
 
   async #read(): Promise<IteratorResult<MessageBatch<K, V>, undefined>> {
     if (this.#state === 'read') return DONE;
@@ -149,6 +183,7 @@ export class Window<K, V> implements UnfinishedWindow {
     this.#first = null;
     const result = value === null ? await this.#source.next() : { value, done: false as const };
     if (result.done === true) this.#enter('read');
+    else this.#lastRead = rangeOf(result.value);
     return result;
   }
 
@@ -164,4 +199,9 @@ export class Window<K, V> implements UnfinishedWindow {
         'a failed write with a new loop. To finish a window early, call window.end() and read on',
     );
   }
+}
+
+function rangeOf({ topic, partition, messages, nextOffset }: MessageBatch<unknown, unknown>): BatchRange {
+  const last = nextOffset - 1;
+  return { topic, partition, first: messages[0]?.offset ?? last, last };
 }

@@ -37,6 +37,7 @@ export class WindowLoop<K, V> extends PullLoop<K, V, MessageBatch<K, V>> {
         const { signal } = window;
         try {
           await work(view, { signal });
+          if (!signal.aborted) window.assertRead();
         } catch (error) {
           if (!signal.aborted) throw this.#reported(window, error);
         }
@@ -56,7 +57,7 @@ export class WindowLoop<K, V> extends PullLoop<K, V, MessageBatch<K, V>> {
 
   /** An open window counts as idle, because an offset renewal would otherwise hold up its partition until it ends. */
   override activityOf(at: TopicPartition): Activity {
-    const isFinishing = this.isSuspended() && this.isWorkingOn((one) => keyOf(one) === keyOf(at));
+    const isFinishing = this.isSuspended() && this.#window?.has(at) === true;
     return isFinishing ? 'exclusive' : super.activityOf(at);
   }
 
@@ -102,6 +103,7 @@ export class WindowLoop<K, V> extends PullLoop<K, V, MessageBatch<K, V>> {
   }
 
   protected override mayDeliver(): boolean {
+    this.#window?.endIfOver(Date.now());
     return !this.isSuspended() && super.mayDeliver();
   }
 
@@ -141,12 +143,16 @@ export class WindowLoop<K, V> extends PullLoop<K, V, MessageBatch<K, V>> {
   }
 
   /** Counts and logs the error of a call. A program that retries with new loops could otherwise fail for ever in silence. */
-  #reported({ partitions }: Window<K, V>, error: unknown): unknown {
-    const { workFailures, logger } = this.source.settings;
-    workFailures.callFailed();
-    logger.warn(`forEachWindow ends, because its window of ${namesOf([...partitions])} has failed`, {
-      error,
-    });
+  #reported({ partitions, lastRead }: Window<K, V>, error: unknown): unknown {
+    const { settings, loopFailures } = this.source;
+    for (const partition of partitions) loopFailures.add(partition);
+    settings.workFailures.callFailed();
+    const failed = `forEachWindow ends, because its window of ${namesOf([...partitions])} has failed`;
+    const batch =
+      lastRead === null
+        ? ''
+        : `. The batch that was read last has the offsets ${lastRead.first} to ${lastRead.last} of ${keyOf(lastRead)}`;
+    settings.logger.warn(failed + batch, { error });
     return error;
   }
 

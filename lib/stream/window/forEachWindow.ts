@@ -5,13 +5,15 @@ import { assertLoopOptions, assertWork } from '../streamOptions';
 import { WindowLoop } from './WindowLoop';
 
 /**
- * Calls `work` for each window of a stream, for work that spans many messages, such as a file or an upload. Any reader
- * may consume a window, also a pipeline. Its messages count as processed when the call resolves.
+ * Calls `work` for each window of a stream, for work that spans many messages, such as a file or an upload. Read the
+ * window with `messages()` or `batches()`, in a loop or a pipeline. Its messages count as processed when the
+ * call resolves.
  *
  * ```ts
  * await forEachWindow(stream, async (window, { signal }) => {
  *   const file = `${randomUUID()}.jsonl.gz`;
- *   await pipeline(window, toLines, createGzip(), createWriteStream(`${file}.tmp`), { signal });
+ *   const output = createWriteStream(`${file}.tmp`).on('error', window.end);
+ *   await pipeline(window.batches(), toLines, createGzip(), output, { signal });
  *   await syncAndRename(`${file}.tmp`, file);
  * }, { periodMs: 3_600_000 });
  * ```

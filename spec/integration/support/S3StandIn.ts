@@ -23,6 +23,8 @@ export class S3StandIn implements AsyncDisposable {
   denied: S3Action | null = null;
   /** Requests of this kind get no response. */
   ignored: S3Action | null = null;
+  /** The responses to parts wait for this. */
+  partsHeld: Promise<unknown> = Promise.resolve();
   readonly #server = createServer((request, response) => {
     this.#answer(request, response).catch(() => response.destroy());
   });
@@ -56,6 +58,7 @@ export class S3StandIn implements AsyncDisposable {
     const body = await buffer(request);
     this.actions.push(action);
     if (action === this.ignored) return;
+    if (action === 'part') await this.partsHeld;
     if (action === this.denied) {
       response.writeHead(403).end('<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>');
       return;

@@ -202,7 +202,7 @@ it.each<[string, (size: number) => ReturnType<Work>, RegExp]>([
   const loop = forEachWindow(
     stream,
     async (window) => {
-      for await (const { messages, nextOffset } of window) {
+      for await (const { messages, nextOffset } of window.batches()) {
         if (nextOffset > 32) await work(messages.length);
         if (nextOffset === 1_500) stream.close();
       }

@@ -116,7 +116,7 @@ export class Windows {
     const { calls, draw, record, tasks, spendTime } = this.#around;
     const { stream, window, signal, mishap, deliveries } = call;
     const stopsEarly = mishap === 'write fails' || mishap === 'breaks' || mishap === 'does not await';
-    const batches = window[Symbol.asyncIterator]();
+    const batches = window.batches();
     for (let next = await batches.next(); next.done !== true; next = await batches.next()) {
       const { messages } = next.value;
       const deliveredMs = nowMs();
@@ -172,7 +172,7 @@ function isCausedBy(call: Call, error: unknown): boolean {
 
 /** A retry with the same window, by a function that swallows errors. It gets none of the messages that were read before. */
 async function readAgain({ window }: Call): Promise<void> {
-  const batches = window[Symbol.asyncIterator]();
+  const batches = window.batches();
   try {
     while ((await batches.next()).done !== true);
   } catch (error) {

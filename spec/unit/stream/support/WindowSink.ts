@@ -43,7 +43,7 @@ export class WindowSink {
     const finished = new Promise<Error | undefined>((resolve) => (finish = resolve));
     const call: Call = { window, signal, seen: [], isRead: false, finish };
     this.calls.push(call);
-    for await (const { partition, messages } of window)
+    for await (const { partition, messages } of window.batches())
       call.seen.push(...messages.map(({ offset }) => `${partition}@${offset}`));
     call.isRead = true;
     const error = await finished;

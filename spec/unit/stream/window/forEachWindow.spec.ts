@@ -1,16 +1,11 @@
-import { Readable, Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-
-import { from, lastValueFrom, map, take } from 'rxjs';
-
-import { decoders, forEachWindow, type MessageBatch, type MessageWindow } from '../../../../lib';
+import { decoders, forEachWindow } from '../../../../lib';
 import { LogHistory } from '../../../../lib/stream/partition/LogHistory';
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
 import { messageSet } from '../../kafka/support/encodeMessageSet';
 import { feedCorrupt } from '../support/messageStreams';
-import { feed, feedRecords, halt, isPending, restart, startStream, VALID_LEASE } from '../support/parts';
-import { recordingParts } from '../support/recordingParts';
-import { pass, passUntil, sleep, useStoppedClock } from '../support/stoppedClock';
+import { feed, feedRecords, halt, isPending, restart } from '../support/parts';
+import { pass, sleep, useStoppedClock } from '../support/stoppedClock';
+import { windowParts } from '../support/windowParts';
 import { WindowSink } from '../support/WindowSink';
 
 const DISK_FULL = new Error('the disk is full');
@@ -19,30 +14,9 @@ const MINUTE = { periodMs: 60_000 };
 useStoppedClock();
 beforeEach(() => jest.setSystemTime(new Date('2026-01-01T10:00:20Z')));
 
-/** A stream with automatic commits, and two partitions. */
-function setUp(settings: Parameters<typeof recordingParts>[0] = {}) {
-  const commits: (number | null)[][] = [];
-  const processed = () => [parts.a, parts.b].map(({ reader }) => reader.processedOffset);
-  const parts = recordingParts({
-    commitsAutomatically: true,
-    onWindowProcessed: () => commits.push(processed()),
-    commit: () => Promise.resolve(),
-    ...settings,
-  });
-  /** Makes loops with `until` find these end offsets. */
-  const endAt = (...ends: number[]): void =>
-    startStream(parts.stream, VALID_LEASE, {
-      lookUpOffsets: (partitions, { onOffset }) => {
-        for (const one of partitions) onOffset(one, ends[one.partition] ?? 0, 0);
-        return Promise.resolve();
-      },
-    });
-  return { ...parts, processed, commits, endAt };
-}
-
 /** An open window with two messages of partition 0, and one of partition 1. */
-async function opened(options = {}, settings: Parameters<typeof setUp>[0] = {}) {
-  const parts = setUp(settings);
+async function opened(options = {}, settings: Parameters<typeof windowParts>[0] = {}) {
+  const parts = windowParts(settings);
   const sink = new WindowSink(parts.stream, { ...MINUTE, ...options });
   feed(parts.a, 2);
   feed(parts.b, 1);
@@ -53,7 +27,7 @@ async function opened(options = {}, settings: Parameters<typeof setUp>[0] = {}) 
 
 describe('a window', () => {
   it('begins with its first message, ends on the clock, and is processed only when its call resolves', async () => {
-    const { stream, a, b, processed, commits } = setUp();
+    const { stream, a, b, processed, commits } = windowParts();
     const sink = new WindowSink(stream, MINUTE);
     await pass(60_000);
     expect(sink.calls).toEqual([]);
@@ -88,8 +62,22 @@ describe('a window', () => {
     expect(sink.last.isRead).toBe(true);
   });
 
+  it.each([120_000, -120_000])(
+    'ends before its next batch after the clock has moved by %i ms',
+    async (stepMs) => {
+      const { sink, a } = await opened();
+      jest.setSystemTime(Date.now() + stepMs);
+      feed(a, 1);
+      await pass();
+      sink.last.finish();
+      await pass();
+      expect(sink.seen).toEqual([['0@0', '0@1', '1@0'], ['0@2']]);
+      expect(Number(sink.last.window.periodStart)).toBe(Date.parse('2026-01-01T10:00:00Z') + stepMs);
+    },
+  );
+
   it('without periodMs starts when it began, and passes a marker at the end only when it is processed', async () => {
-    const { stream, a, processed, endAt } = setUp();
+    const { stream, a, processed, endAt } = windowParts();
     endAt(3, 0);
     const sink = new WindowSink(stream, { until: 'end' });
     await pass(1_234);
@@ -107,8 +95,27 @@ describe('a window', () => {
     sink.last.finish(DISK_FULL);
     expect([await sink.outcome, processed(), commits]).toEqual([DISK_FULL, [0, 0], []]);
     expect([a.fetch.offset, b.fetch.offset, stream.hasLoop, jest.getTimerCount()]).toEqual([0, 0, false, 0]);
-    expect(warnings).toEqual(['forEachWindow ends, because its window of orders/0, orders/1 has failed']);
+    expect(warnings).toEqual([
+      expect.stringMatching(/^forEachWindow ends, because its window of orders\/0, orders\/1 has failed/),
+    ]);
     expect(stream.settings.workFailures.totals.failedCalls).toBe(1);
+  });
+
+  it('that fails is logged with the offsets of the batch that was read last', async () => {
+    const { stream, a, b, warnings } = windowParts({ maxPollRecords: 3 });
+    feed(a, 2);
+    feed(b, 9);
+    const loop = forEachWindow(
+      stream,
+      async (window) => {
+        for await (const { offset } of window.messages()) if (offset === 4) throw DISK_FULL;
+      },
+      MINUTE,
+    );
+    await expect(loop).rejects.toBe(DISK_FULL);
+    expect(warnings).toEqual([
+      expect.stringMatching(/failed\. The batch that was read last has the offsets 3 to 5 of orders\/1$/),
+    ]);
   });
 
   it("is finished before the loop's signal ends the loop", async () => {
@@ -164,6 +171,15 @@ describe('a window', () => {
     expect([sink.last.isRead, stream.activityOf(a), stream.isWaiting]).toEqual([true, 'exclusive', false]);
   });
 
+  it('finds a partition by its name, without looking at its other partitions', async () => {
+    const { stream, a, b } = await opened();
+    await pass(40_000);
+    const topicOf = jest.fn(() => 'orders');
+    for (const one of [a, b]) Object.defineProperty(one, 'topic', { get: topicOf });
+    const activities = [1, 2].map((partition) => stream.activityOf({ topic: 'orders', partition }));
+    expect([activities, topicOf.mock.calls.length]).toEqual([['exclusive', 'idle'], 0]);
+  });
+
   it('is part of stream.commitOffsets() only once it has been read to its end', async () => {
     const { stream, sink, processed } = await opened();
     await stream.commitOffsets();
@@ -187,7 +203,7 @@ describe('a rebalance', () => {
   });
 
   it('of a partition without messages in the window leaves it open', async () => {
-    const { stream, a, b } = setUp();
+    const { stream, a, b } = windowParts();
     const sink = new WindowSink(stream, MINUTE);
     feed(a, 1);
     await pass();
@@ -223,7 +239,7 @@ describe('a rebalance', () => {
 
   it('repeats a partition that stays, and lets no message that was being decoded overtake it', async () => {
     const valueDecoder = decoders.awaited((bytes) => sleep(10).then(() => bytes));
-    const { stream, a, b } = setUp({ valueDecoder });
+    const { stream, a, b } = windowParts({ valueDecoder });
     const sink = new WindowSink(stream, MINUTE);
     for (const partition of [a, b]) {
       feed(partition, 1);
@@ -243,71 +259,6 @@ describe('a rebalance', () => {
   });
 });
 
-describe('the reader of a window', () => {
-  type Read = (window: MessageWindow, see: (batch: MessageBatch) => void) => unknown;
-  const sinkOf = (see: (batch: MessageBatch) => void, errors: { write?: Error; final?: Error } = {}) =>
-    new Writable({
-      objectMode: true,
-      write(batch: MessageBatch, _, done) {
-        see(batch);
-        done(errors.write);
-      },
-      final: (done) => done(errors.final),
-    });
-
-  async function outcomeOf(read: Read) {
-    const { stream, a, b, processed, endAt } = setUp();
-    endAt(2, 1);
-    feed(a, 2);
-    feed(b, 1);
-    let count = 0;
-    const see = ({ messages }: MessageBatch): void => void (count += messages.length);
-    const loop = forEachWindow(stream, (window) => read(window, see), { until: 'end' });
-    const error: unknown = await passUntil(loop.catch((one: unknown) => one));
-    return { error, count, processed: processed() };
-  }
-
-  it.each<[string, Read]>([
-    ['a pipeline', (window, see) => pipeline(window, sinkOf(see))],
-    ['Readable.from', (window, see) => pipeline(Readable.from(window), sinkOf(see))],
-    ['RxJS', (window, see) => lastValueFrom(from(window).pipe(map(see)))],
-    [
-      'a loop that calls end() after each batch',
-      async (window, see) => {
-        for await (const batch of window) {
-          see(batch);
-          window.end();
-        }
-      },
-    ],
-  ])('may be %s', async (_, read) => {
-    expect(await outcomeOf(read)).toEqual({ error: undefined, count: 3, processed: [2, 1] });
-  });
-
-  it.each<[string, Read]>([
-    ['is missing', () => undefined],
-    [
-      'breaks',
-      async (window) => {
-        for await (const _ of window) break;
-      },
-    ],
-    ['is not awaited', (window, see) => void pipeline(window, sinkOf(see)).catch(() => undefined)],
-    [
-      'fails unnoticed',
-      (window, see) => pipeline(window, sinkOf(see, { write: DISK_FULL })).catch(() => undefined),
-    ],
-    [
-      'is retried',
-      (window, see) =>
-        pipeline(window, sinkOf(see, { final: DISK_FULL })).catch(() => pipeline(window, sinkOf(see))),
-    ],
-    ['takes only the first batch', (window) => lastValueFrom(from(window).pipe(take(1)))],
-  ])('leaves it unprocessed if it %s', async (_, read) => {
-    expect(await outcomeOf(read)).toMatchObject({ error: { code: 'WINDOW_UNFINISHED' }, processed: [0, 0] });
-  });
-});
-
 describe('forEachWindow refuses', () => {
   const work = (): undefined => undefined;
 
@@ -324,7 +275,7 @@ describe('forEachWindow refuses', () => {
     ['an option of batches', (stream) => [stream, work, { ...MINUTE, maxMessages: 5 }], /maxMessages/],
   ])('%s', async (_, argumentsFor, message) => {
     const call = forEachWindow as (...given: unknown[]) => Promise<void>;
-    await expect(call(...argumentsFor(setUp().stream))).rejects.toMatchObject({
+    await expect(call(...argumentsFor(windowParts().stream))).rejects.toMatchObject({
       code: 'CONFIG_INVALID',
       message: expect.stringMatching(message) as string,
     });

@@ -38,11 +38,12 @@ function fill(count: number): void {
   }
 }
 
-async function start(options: string, upload = UPLOAD): Promise<NodeProcess> {
-  const local = replaced(upload, 'new S3Client({', `$& ...${JSON.stringify(s3.clientOptions)},`);
+async function start(options: string, change: (program: string) => string = String): Promise<NodeProcess> {
+  const local = replaced(UPLOAD, 'new S3Client({', `$& ...${JSON.stringify(s3.clientOptions)},`);
   const example = replaced(FILE_EXAMPLE, 'periodMs: 3_600_000', options);
   const code = replaced(example, /^async function save.*?^\}$/ms, local.replaceAll('$', '$$$$'));
-  const file = await bundlePageProgram(sinkService(code, { brokers: cluster.brokers, name: 'orders' }));
+  const service = sinkService(code, { brokers: cluster.brokers, name: 'orders' });
+  const file = await bundlePageProgram(change(service));
   return new NodeProcess([file], __dirname);
 }
 
@@ -83,6 +84,31 @@ describe("the guide's upload to S3", () => {
     await expectNextRunToUploadAll();
   });
 
+  it('aborts the upload of an interrupted window, although it has all its data', async () => {
+    fill(LARGE / 2);
+    let release = (): void => undefined;
+    s3.partsHeld = new Promise<void>((resolve) => (release = resolve));
+    // The program outlives its member, as it does when a rebalance interrupts the window.
+    await using node = await start(TO_THE_END, (program) =>
+      replaced(
+        replaced(program, 'process.exit();', ''),
+        "'group.id'",
+        "'rebalance.drain.timeout.ms': 100, $&",
+      ),
+    );
+    await waitFor(() => s3.actions.filter((one) => one === 'part').length === 2, {
+      description: 'both parts',
+      details: () => node.output,
+    });
+
+    node.child.kill('SIGTERM');
+    await node.untilPrinted('was interrupted');
+    release();
+    await node.exitCode();
+    expect([s3.actions.at(-1), s3.objects.size, committed()]).toEqual(['abort', 0, 0]);
+    await expectNextRunToUploadAll();
+  });
+
   it.each([
     ['put', SMALL],
     ['create', LARGE],
@@ -101,7 +127,7 @@ describe("the guide's upload to S3", () => {
   it('fails, instead of hanging, if S3 does not respond', async () => {
     fill(SMALL);
     s3.ignored = 'put';
-    await using node = await start(TO_THE_END, replaced(UPLOAD, '60_000', '200'));
+    await using node = await start(TO_THE_END, (program) => replaced(program, '60_000', '200'));
     expect([await node.exitCode(), committed()]).toEqual([1, 0]);
     expect(node.output).toContain('TimeoutError');
     await expectNextRunToUploadAll();
