@@ -33,6 +33,25 @@ describe('decoders.json', () => {
   /** Infers the type as `createMessageStreams` does. */
   const decoded = <V = Buffer>(decoder: Decoder<V>, text = '{"id":7}'): V => decoder(Buffer.from(text), AT);
 
+  it.each([
+    ['Latin-1', Buffer.from('{"id":7,"name":"Müller"}', 'latin1')],
+    ['a character that is cut off', Buffer.from([0x22, 0xe2, 0x82, 0x22])],
+  ])('refuses bytes that are not UTF-8, such as %s, where decoders.utf8 replaces them', (_, bytes) => {
+    for (const decoder of [decoders.json, decoders.json(isOrder)])
+      expect(() => decoder(bytes, AT)).toThrow('not valid UTF-8');
+    expect(decoders.utf8(bytes, AT)).toContain('\uFFFD');
+  });
+
+  it('takes a real U+FFFD, and does not check the bytes around a view', () => {
+    expect(decoded(decoders.json, '"\uFFFD"')).toBe('\uFFFD');
+    expect(decoders.json(Buffer.from([0xff, 0x34, 0x32, 0xff]).subarray(1, 3), AT)).toBe(42);
+  });
+
+  it('takes the string that a decoder has converted from another encoding', () => {
+    const fromLatin1 = (bytes: Buffer): string => decoders.json<string>(bytes.toString('latin1'));
+    expect(fromLatin1(Buffer.from('"Müller"', 'latin1'))).toBe('Müller');
+  });
+
   it('refuses a byte order mark by name', () => {
     for (const decoder of [decoders.json, decoders.json(isOrder)])
       expect(() => decoded<unknown>(decoder, '\uFEFF{"id":7}')).toThrow('begins with a byte order mark');
