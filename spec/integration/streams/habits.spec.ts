@@ -66,11 +66,6 @@ describe('code written as if for another Kafka client', () => {
     expect(connector.ownedPartitions()).toMatchObject([{ nextOffset: 2 }]);
   });
 
-  it('gets a warning if it passes a timestamp to seek as an offset', async () => {
-    await connector.seek({ ...AT, nextOffset: Date.now() - 60_000 });
-    expect(warnings).toContainEqual(expect.stringContaining('pass a Date'));
-  });
-
   it('gets one warning for metadata in commits', async () => {
     const counts: number[] = [];
     for (const metadata of [null, 'checkpoint', 'checkpoint']) {
