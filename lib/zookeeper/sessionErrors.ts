@@ -14,6 +14,8 @@ export function requestError(failure: unknown, path: string): ConnectorError {
       return new ConnectorError('NO_AUTH', noAuth(shown), context);
     case 'INVALID_ACL':
       return new ConnectorError('NO_AUTH', noIdentity(shown), context);
+    case 'QUOTA_EXCEEDED':
+      return new ConnectorError('ZOOKEEPER_UNREACHABLE', quotaExceeded(shown), context);
     case 'REFUSED':
       return new ConnectorError('CONFIG_INVALID', `${shown} is not a valid ZooKeeper path.`, context);
     case 'DEADLINE':
@@ -42,6 +44,13 @@ function noIdentity(path: string): string {
     `ZooKeeper cannot protect ${path} as zookeeper.set.acl requires, because it knows no identity of this client ` +
     '(INVALID_ACL). A client certificate counts only if the server asks for it (ssl.clientAuth), and a SASL login ' +
     'only if the server has SASLAuthenticationProvider as an authProvider.'
+  );
+}
+
+function quotaExceeded(path: string): string {
+  return (
+    `ZooKeeper refuses to write ${path}, because that would exceed a hard quota (QUOTA_EXCEEDED). Raise the quota, or ` +
+    'delete znodes that count towards it ("listquota" in zkCli.sh shows it, for this path or one of its parents).'
   );
 }
 

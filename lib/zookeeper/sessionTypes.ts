@@ -118,6 +118,7 @@ const RESPONSE_CODES = new Map([
   [-115, 'AUTH_FAILED'],
   [-118, 'SESSION_MOVED'],
   [-124, 'LOGIN_REQUIRED'],
+  [-125, 'QUOTA_EXCEEDED'],
 ] as const);
 
 type ResponseCode = typeof RESPONSE_CODES extends Map<number, infer Name> ? Name : never;

@@ -1,8 +1,9 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import { silentLogger } from '../../../lib/common/logger';
 import { ServerFailures } from '../../../lib/zookeeper/ServerFailures';
-import { openError } from '../../../lib/zookeeper/sessionErrors';
-import type { SessionOptions } from '../../../lib/zookeeper/sessionTypes';
+import { openError, requestError } from '../../../lib/zookeeper/sessionErrors';
+import { codeOfResponse, ZookeeperFailure, type SessionOptions } from '../../../lib/zookeeper/sessionTypes';
+import { withKeywords } from '../../support/keywords';
 
 const [FIRST, SECOND] = [
   { host: 'a', port: 1 },
@@ -24,6 +25,13 @@ describe('a session that one server refuses while another is silent', () => {
   it('fails with the abort reason if the caller aborts it', () => {
     const reason = new Error('stopped');
     expect(openError(reason, OPTIONS, failures)).toBe(reason);
+  });
+});
+
+it("ZooKeeper's error -125 is reported as an exceeded quota", () => {
+  expect(requestError(new ZookeeperFailure(codeOfResponse(-125), 'failed'), '/consumers/g')).toMatchObject({
+    message: withKeywords('/consumers/g … hard quota … listquota'),
+    context: { path: '/consumers/g' },
   });
 });
 
