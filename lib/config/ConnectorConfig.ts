@@ -173,7 +173,7 @@ export interface ConnectorConfig {
   /**
    * Whether to connect to ZooKeeper with TLS. If it is true, `zookeeper.connect` must name the servers'
    * `secureClientPort`. Configure TLS with the `zookeeper.ssl.*` settings, because the `ssl.*` settings do
-   * not apply to ZooKeeper.
+   * not apply to ZooKeeper. It must be set if the settings have a key or trust store for ZooKeeper.
    * - Allowed: true or false
    * - Default: false
    * - Only for ZooKeeper groups

@@ -1,6 +1,5 @@
 import { nameMatcher } from '../common/unknownNames';
 import { CONFIG_TABLE, type ConfigKey, type SettingsByName } from './configTable';
-import type { GivenSettings } from './givenSettings';
 import { looksStray, shownName } from './misplacedSecrets';
 import { NOT_NEEDED, NOT_SUPPORTED } from './otherProperties';
 import { expectedText } from './settingText';
@@ -29,6 +28,9 @@ const NOT_NEEDED_PREFIXES = [...NOT_NEEDED.keys()].flatMap((key) =>
   key.endsWith('*') ? key.slice(0, -1) : [],
 );
 
+/** Matches the prefixes that Kafka Connect, Spark and Spring put before the names of consumer settings. */
+const FRAMEWORK_PREFIX = /^(spring[._])?(kafka[._])?(consumer[._])?(override[._]|properties[._])?/i;
+
 /** Matches Java's OAuth callback handler classes. Their behavior is built into this client, so they need no warning. */
 const BUILT_IN_HANDLER =
   /^org\.apache\.kafka\.common\.security\.oauthbearer\.(secured\.)?OAuthBearerLoginCallbackHandler$/;
@@ -43,6 +45,7 @@ const FOREIGN_OPTIONS: ReadonlyMap<string, ConfigKey> = new Map([
   ['autoCommit', 'auto.commit.enable'],
   ['autoCommitIntervalMs', 'auto.commit.interval.ms'],
   ['fromOffset', 'auto.offset.reset'],
+  ['outOfRangeOffset', 'auto.offset.reset'],
   ['heartbeatInterval', 'heartbeat.interval.ms'],
   ['rebalanceTimeout', 'max.poll.interval.ms'],
   ['connectTimeout', 'socket.timeout.ms'],
@@ -78,10 +81,6 @@ const TLS_ADVICE =
 const FOREIGN_ADVICE: ReadonlyMap<string, string> = new Map([
   ['encoding', 'Pass { valueDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
   ['keyEncoding', 'Pass { keyDecoder: decoders.utf8 } to createMessageStreams to get strings, not Buffers.'],
-  [
-    'outOfRangeOffset',
-    'On the event offset:reset, if its why is "out-of-range", call seek with "smallest" or "largest".',
-  ],
   ['sessionTimeout', 'Set session.timeout.ms or, in a ZooKeeper group, zookeeper.session.timeout.ms.'],
   ['onRebalance', 'Pass a listener to setConsumerRebalanceListener.'],
   [
@@ -149,16 +148,16 @@ export const MAX_WARNINGS = 100;
 
 /** Returns warnings about properties that are unknown or unsupported, and so have no effect. */
 export function unknownNameWarnings(
-  names: readonly string[],
-  { given, settings }: GivenSettings,
+  unknown: ReadonlyMap<string, unknown>,
+  settings: SettingsByName,
   strays: ReadonlySet<string>,
 ): string[] {
-  const reportable = names.filter(
-    (name) => !isNotNeeded(name) && !isProviderName(name) && !isBuiltIn(name, given.get(name)),
+  const reportable = [...unknown].filter(
+    ([name, value]) => !isNotNeeded(name) && !isProviderName(name) && !isBuiltIn(name, value),
   );
   const warnings = reportable
     .slice(0, MAX_WARNINGS)
-    .map((name) => unknownNameWarning(name, strays.has(name) || looksStray(name, given.get(name)), settings));
+    .map(([name, value]) => unknownNameWarning(name, strays.has(name) || looksStray(name, value), settings));
   const more = reportable.length - warnings.length;
   return more === 0 ? warnings : [...warnings, `${more} more unknown properties have no effect.`];
 }
@@ -167,6 +166,11 @@ function isBuiltIn(name: string, value: unknown): boolean {
   if (typeof value !== 'string') return false;
   if (name === 'client.dns.lookup') return value.trim() === 'use_all_dns_ips';
   return name === 'sasl.login.callback.handler.class' && BUILT_IN_HANDLER.test(value.trim());
+}
+
+/** Removes a framework's prefix, such as `consumer.` or `spring.kafka.`, from the name of a property. */
+export function withoutPrefix(name: string): string {
+  return name.replace(FRAMEWORK_PREFIX, '');
 }
 
 /** The setting that an unknown name probably means. */

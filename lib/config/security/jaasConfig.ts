@@ -1,6 +1,6 @@
 import { excerpt } from '../../common/excerpt';
 import type { PasswordSettings, SaslMechanism } from '../../security/connectionSecurity';
-import { JAAS_FILE, jaasSection, type JaasKey } from './jaasFile';
+import { BROKER_SECTION, JAAS_FILE, jaasSection, type JaasKey } from './jaasFile';
 import { parseJaasEntry, type JaasEntry } from './jaasSyntax';
 import { KERBEROS_LOGIN_MODULE } from './kerberosCredentials';
 import { addProblem, type SecurityInput } from './securityInput';
@@ -60,7 +60,7 @@ function expectedInstead(input: SecurityInput, entry: JaasEntry | undefined): st
 }
 
 function entriesIn(input: SecurityInput, setting: JaasKey): readonly JaasEntry[] | undefined {
-  if (setting === JAAS_FILE) return jaasSection(input, 'KafkaClient');
+  if (setting === JAAS_FILE) return jaasSection(input, BROKER_SECTION);
   const text = input.valueOf(setting);
   return text === undefined ? undefined : [parseJaasEntry(text)];
 }

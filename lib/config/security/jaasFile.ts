@@ -11,6 +11,9 @@ import type { SecurityInput } from './securityInput';
 
 export const JAAS_FILE = 'java.security.auth.login.config';
 
+/** The section of a JAAS file that has the login for brokers. */
+export const BROKER_SECTION = 'KafkaClient';
+
 /** The settings that can contain a login. */
 export type JaasKey = typeof JAAS_FILE | 'sasl.jaas.config';
 
@@ -39,10 +42,8 @@ export function jaasSection(
 ): readonly JaasEntry[] | undefined {
   const location = input.valueOf(JAAS_FILE);
   if (location === undefined) return undefined;
-  // Strip a leading "=". In Java, `java.security.auth.login.config==path` means that no other JAAS files are read.
-  const path = location.replace(/^=/, '');
   try {
-    return (parseJaasFile(textAt(path)).get(section) ?? []).map(expanded);
+    return (sectionsAt(location).get(section) ?? []).map(expanded);
   } catch (error) {
     // Show neither the path nor the system's error message, which quotes the path. The user may have put a JAAS entry
     // with a password into this setting instead of into sasl.jaas.config.
@@ -56,11 +57,25 @@ export function jaasSection(
   }
 }
 
-function textAt(location: string): string {
-  const path = location.startsWith('file:') ? fileURLToPath(location) : location;
+/**
+ * Returns the names of the sections that contain a login. A file that cannot be read has none: `jaasSection` reports that
+ * if a login from the file is needed.
+ */
+export function sectionsWithLogin(location: string): string[] {
+  try {
+    return [...sectionsAt(location)].filter(([, entries]) => entries.length > 0).map(([name]) => name);
+  } catch {
+    return [];
+  }
+}
+
+function sectionsAt(location: string): ReadonlyMap<string, readonly JaasEntry[]> {
+  // Strip a leading "=". In Java, `java.security.auth.login.config==path` means that no other JAAS files are read.
+  const pathOrUrl = location.replace(/^=/, '');
+  const path = pathOrUrl.startsWith('file:') ? fileURLToPath(pathOrUrl) : pathOrUrl;
   const stats = statSync(path);
   if (!stats.isFile() || stats.size > MAX_BYTES) refuseText(JAAS_FILE, 'it is not a file of at most 1 MiB');
-  return readFileSync(path, 'utf8');
+  return parseJaasFile(readFileSync(path, 'utf8'));
 }
 
 function expanded(entry: JaasEntry): JaasEntry {

@@ -146,7 +146,7 @@ function clientExtensions(input: SecurityInput, entry: Entry): Record<string, st
 
 function needsAssertion(input: SecurityInput, entry: Entry): boolean {
   const secret = javaCredential(input, entry, 'clientSecret') ?? input.valueOf(LIBRDKAFKA.clientSecret);
-  return secret === undefined && input.unknown.some((name) => name.startsWith(ASSERTION));
+  return secret === undefined && [...input.unknown.keys()].some((name) => name.startsWith(ASSERTION));
 }
 
 function clientLogin(input: SecurityInput, entry: Entry, url: URL): SaslLogin | undefined {

@@ -21,8 +21,8 @@ export interface SecurityInput {
    * empty string.
    */
   hintFor(name: ConfigKey): string;
-  /** The names of the given properties that are not settings of this client. */
-  readonly unknown: readonly string[];
+  /** The given properties that are not settings of this client. */
+  readonly unknown: ReadonlyMap<string, unknown>;
   /** Returns the name of the setting as messages should show it. */
   nameOf(name: ConfigKey): string;
   /**

@@ -18,7 +18,7 @@ export const ZOOKEEPER_SECURITY_SETTINGS = {
     type: 'boolean',
     default: false,
     emptyIsUnset: true,
-    doc: "Whether to connect to ZooKeeper with TLS. If it is true, `zookeeper.connect` must name the servers' `secureClientPort`. Configure TLS with the `zookeeper.ssl.*` settings, because the `ssl.*` settings do not apply to ZooKeeper.",
+    doc: "Whether to connect to ZooKeeper with TLS. If it is true, `zookeeper.connect` must name the servers' `secureClientPort`. Configure TLS with the `zookeeper.ssl.*` settings, because the `ssl.*` settings do not apply to ZooKeeper. It must be set if the settings have a key or trust store for ZooKeeper.",
   },
   'zookeeper.clientCnxnSocket': {
     ...KAFKA_SETTING,

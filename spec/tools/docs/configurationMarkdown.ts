@@ -44,7 +44,7 @@ lists every invalid value and every conflict between settings.
   ${caseInsensitive().join(', ')}.
 - Some settings also have a Java name, such as \`enable.auto.commit\` for \`auto.commit.enable\`. You can use either. If you
   set both, a coordinator group uses the Java name, a ZooKeeper group uses the other, and different values cause a
-  warning.
+  warning, or an error if a [request for manual commits](../guide/committing.md#turn-automatic-commits-off) would be ignored.
 - \`session.timeout.ms\` is not a second name for \`zookeeper.session.timeout.ms\`. The first is for coordinator groups, and the
   second is for ZooKeeper groups.
 - Most settings that have no effect cause a warning.

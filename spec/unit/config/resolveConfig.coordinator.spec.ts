@@ -232,8 +232,6 @@ describe("The properties of Java's consumer", () => {
 });
 
 describe('Two names of one setting', () => {
-  const both = { 'auto.commit.enable': true, 'enable.auto.commit': 'false' };
-
   it('both work in both kinds of groups', () => {
     for (const group of [ZOOKEEPER, COORDINATOR]) {
       for (const name of ['auto.commit.enable', 'enable.auto.commit']) {
@@ -244,12 +242,14 @@ describe('Two names of one setting', () => {
   });
 
   it('in a ZooKeeper group, the name of the JVM connector wins, with a warning', () => {
+    const both = { 'auto.commit.enable': false, 'enable.auto.commit': 'true' };
     const { config, warnings: told } = resolveConfig({ ...ZOOKEEPER, ...both });
-    expect(config['auto.commit.enable']).toBe(true);
+    expect(config['auto.commit.enable']).toBe(false);
     expect(told).toEqual([withKeywords('enable.auto.commit … no effect … auto.commit.enable')]);
   });
 
   it('in a coordinator group, the name of the Java consumer wins, with a warning', () => {
+    const both = { 'auto.commit.enable': true, 'enable.auto.commit': 'false' };
     expect(resolve(both)['auto.commit.enable']).toBe(false);
     expect(warnings(both)).toEqual([withKeywords('auto.commit.enable … no effect … enable.auto.commit')]);
   });

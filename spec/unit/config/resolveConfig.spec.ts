@@ -280,8 +280,9 @@ describe('Warnings', () => {
   it("name the replacements for kafka-node's options, and the values that they take", () => {
     const options = {
       host: 'h',
-      autoCommit: false,
+      autoCommit: true,
       fromOffset: 'earliest',
+      outOfRangeOffset: 'earliest',
       sessionTimeout: 9000,
       encoding: 'utf8',
     };
@@ -289,6 +290,7 @@ describe('Warnings', () => {
       withKeywords('"zookeeper.connect" … host1:port1'),
       withKeywords('"auto.commit.enable" … true or false'),
       withKeywords('"auto.offset.reset" … "smallest" … "earliest"'),
+      withKeywords('"outOfRangeOffset" … Did you mean "auto.offset.reset"'),
       withKeywords('session.timeout.ms … zookeeper.session.timeout.ms'),
       expect.stringContaining('valueDecoder: decoders.utf8'),
     ]);

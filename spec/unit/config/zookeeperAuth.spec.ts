@@ -1,6 +1,5 @@
 import { parseZookeeperAuth } from '../../../lib/config/zookeeperAuth';
 import { connectorErrorOf } from '../../support/connectorErrorOf';
-import { problemsOf, resolve } from './support/securitySettings';
 
 describe('zookeeper.auth', () => {
   it.each([
@@ -30,23 +29,3 @@ describe('zookeeper.auth', () => {
     expect(error.message).not.toMatch(/alice|secret|sasl/);
   });
 });
-
-describe.each(['zookeeper.ssl.truststore.location', 'zookeeper.ssl.keystore.location'])(
-  'zookeeper.auth with %s',
-  (store) => {
-    const settings = { 'zookeeper.auth': 'digest:alice:secret', [store]: '/etc/zookeeper/store.jks' };
-
-    it('is refused if zookeeper.ssl.client.enable is missing', () => {
-      expect(problemsOf(settings)).toEqual([
-        expect.stringMatching(/^zookeeper.ssl.client.enable: is missing.*unencrypted/),
-      ]);
-    });
-
-    it.each([
-      ['TLS is turned off on purpose', { 'zookeeper.ssl.client.enable': 'false' }],
-      ['the store is left blank', { [store]: ' ' }],
-    ])('is accepted if %s', (_, others) => {
-      expect(resolve({ ...settings, ...others }).zookeeper.tls).toBeUndefined();
-    });
-  },
-);

@@ -103,7 +103,6 @@ describe('the login for ZooKeeper', () => {
 });
 
 it('does not count a key store as an identity for zookeeper.set.acl while TLS is off', () => {
-  expect(problemsOf({ ...SET_ACL, 'zookeeper.ssl.keystore.location': 'client.p12' })).toEqual([
-    expect.stringMatching(/^zookeeper.set.acl: /),
-  ]);
+  const store = { 'zookeeper.ssl.client.enable': false, 'zookeeper.ssl.keystore.location': 'client.p12' };
+  expect(problemsOf({ ...SET_ACL, ...store })).toEqual([expect.stringMatching(/^zookeeper.set.acl: /)]);
 });
