@@ -101,10 +101,8 @@ describe('the exceptions of the checker', () => {
     expect(definitions.map(({ name }) => name).sort()).toEqual([...EXCEPTIONS.keys()].sort());
   });
 
-  it('each link to the manual, or name a limit of the measurement', () => {
-    // repository/docs.spec.ts checks that the headings exist.
-    const reason = /docs\/(guide|reference|rules)\/[\w-]+\.md#[\w-]+|Limit of the measurement: /;
-    expect(definitions.filter(({ comment }) => !reason.test(comment)).map(({ name }) => name)).toEqual([]);
+  it('each have a comment, which is the record of the race', () => {
+    expect(definitions.filter(({ comment }) => comment === '').map(({ name }) => name)).toEqual([]);
   });
 
   it('are all used', () => {

@@ -29,38 +29,28 @@ function anchorOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
-const sectionsByPage = new Map<string, ReadonlyMap<string, string>>();
+const anchorsByPage = new Map<string, ReadonlySet<string>>();
 
-/**
- * The text from each heading of a page to the next, by the anchors of the heading and of the HTML elements below it.
- * GitHub numbers repeated headings: `name`, `name-1`, and so on.
- */
-function sectionsOf(page: string): ReadonlyMap<string, string> {
-  const known = sectionsByPage.get(page);
+/** The anchors of a page's headings and HTML elements. GitHub numbers repeated headings: `name`, `name-1`, and so on. */
+function anchorsOf(page: string): ReadonlySet<string> {
+  const known = anchorsByPage.get(page);
   if (known) return known;
-  const sections = new Map<string, string>();
-  for (const text of proseOf(page).split(/^(?=#+ )/m)) {
-    for (const anchor of capturesOf(/^#+ (.+)$/gm, text).map(anchorOf)) {
-      let unique = anchor;
-      for (let number = 1; sections.has(unique); number++) unique = `${anchor}-${number}`;
-      sections.set(unique, text);
-    }
-    for (const id of capturesOf(/<a id="([^"]+)">/g, text)) sections.set(id, text);
+  const prose = proseOf(page);
+  const anchors = new Set<string>();
+  for (const anchor of capturesOf(/^#+ (.+)$/gm, prose).map(anchorOf)) {
+    let unique = anchor;
+    for (let number = 1; anchors.has(unique); number++) unique = `${anchor}-${number}`;
+    anchors.add(unique);
   }
-  sectionsByPage.set(page, sections);
-  return sections;
+  for (const id of capturesOf(/<a id="([^"]+)">/g, prose)) anchors.add(id);
+  anchorsByPage.set(page, anchors);
+  return anchors;
 }
 
 function resolves(page: string, link: string): boolean {
   const [file = '', anchor] = link.split('#');
   const target = file === '' ? page : path.posix.join(path.posix.dirname(page), file);
-  return existsSync(path.join(ROOT, target)) && (anchor === undefined || sectionsOf(target).has(anchor));
-}
-
-/** The source of the checker of schedules, without the line breaks within its comments. */
-function checkerSource(): string {
-  const code = filesIn('spec/tools/schedules/check', '.ts').map(read).join('\n');
-  return code.replace(/\n *(?:\*|\/\/) /g, ' ');
+  return existsSync(path.join(ROOT, target)) && (anchor === undefined || anchorsOf(target).has(anchor));
 }
 
 describe('the docs', () => {
@@ -79,10 +69,8 @@ describe('the docs', () => {
     expect(broken).toEqual([]);
   });
 
-  it('are all listed in the table of contents, or in the index of the rules', () => {
-    const listed = ['docs', 'docs/rules'].flatMap((folder) =>
-      capturesOf(/\]\(([^)#]+)/g, read(`${folder}/README.md`)).map((link) => `${folder}/${link}`),
-    );
+  it('are all listed in the table of contents', () => {
+    const listed = capturesOf(/\]\(([^)#]+)/g, read('docs/README.md')).map((link) => `docs/${link}`);
     // api.md lists the generated pages.
     const pages = filesIn('docs', '.md').filter((page) => !page.startsWith('docs/reference/api/'));
     expect(pages.filter((page) => !listed.includes(page))).toEqual(['docs/README.md']);
@@ -98,20 +86,11 @@ describe('the docs', () => {
     expect(links.filter((link) => !resolves('README.md', link))).toEqual([]);
   });
 
-  it('have the headings that the checker of schedules gives as reasons', () => {
-    const links = capturesOf(/(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g, checkerSource());
-    expect(links).toContain('docs/rules/delivery.md#lost-session');
+  it('have the pages and headings that the tools and the checkers name', () => {
+    const files = ['spec/tools', 'spec/support/checker'].flatMap((folder) => filesIn(folder, '.ts'));
+    const links = capturesOf(/(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g, files.map(read).join('\n'));
+    expect(links).toContain('docs/guide/guarantees.md#after-a-crash');
     expect(links.filter((link) => !resolves('README.md', link))).toEqual([]);
-  });
-
-  it('have each phrase that the checker of schedules quotes, directly under the heading that it cites', () => {
-    const quotes = Array.from(checkerSource().matchAll(/"([^"\n]+)" in (docs\/[\w/-]+\.md)(?:#([\w-]+))?/g));
-    const missing = quotes.filter(([, phrase = '', page = '', anchor = '']) => {
-      const section = sectionsOf(page).get(anchor) ?? '';
-      return !section.replace(/\s+/g, ' ').includes(phrase);
-    });
-    expect(quotes.map(([, phrase]) => phrase)).toContain('Both can deliver');
-    expect(missing.map(([quote]) => quote)).toEqual([]);
   });
 
   it('have a section for every exported name in the API reference', () => {

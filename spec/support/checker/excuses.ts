@@ -1,4 +1,4 @@
-/** Functions that allow duplicate deliveries in a spec, for the causes that docs/rules/delivery.md describes. */
+/** Functions that allow duplicate deliveries in a spec, for the causes that docs/guide/guarantees.md describes. */
 import type { ConnectorEvents } from '../../../lib';
 import { messageOf, partitionOf, Receiver, type Delivered, type Excuse } from './deliveries';
 

@@ -1,6 +1,6 @@
 /**
  * `connector.commitOffsets()` leaves out a message that a `for await` loop is processing. The *late commit* stores that
- * message when its loop asks for the next one. See docs/rules/offsets.md#commit-offsets-manually.
+ * message when its loop asks for the next one.
  *
  * A window is committed in the same way when its call resolves. With automatic commits, the application need not ask for that.
  */

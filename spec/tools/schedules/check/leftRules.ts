@@ -1,4 +1,4 @@
-/** The rules for a `for await` loop that is left in the middle of a message. See docs/rules/delivery.md#leaving-the-loop. */
+/** The rules for a `for await` loop that is left in the middle of a message. */
 import { leftAgainAfterListedCommit } from './exceptions';
 import type { History } from './History';
 import { commitsCovering, loopItemsOf, type LoopItem } from './LoopItem';

@@ -16,7 +16,7 @@ const LEAVE_GROUP_MS = 6_000;
 const MIGRATION_MS = 2_000 + CLOSE_SESSION_MS;
 const ZOOKEEPER_SESSION_MS = 6_000;
 
-/** The longest that `shutdown()` may take, according to docs/rules/streams.md#how-long-a-shutdown-can-take. */
+/** The longest that `shutdown()` may take: the sum of the limits of its steps. See docs/guide/production.md#stop-cleanly. */
 export function shutdownLimitMs(rules: Rules, hasListener: boolean): number {
   const { membership, drainMs } = rules;
   const leaveMs = membership === 'coordinator' ? LEAVE_GROUP_MS : ZOOKEEPER_SESSION_MS + CLOSE_SESSION_MS;

@@ -82,8 +82,7 @@ function meetsWindow(history: History, { member, request, endMs }: Call): boolea
 
 /**
  * Whether the call should have waited instead of rejecting. If a member has no partitions because a rebalance is in
- * progress, its seeks and commits must wait for that rebalance to end. See
- * docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
+ * progress, its seeks and commits must wait for that rebalance to end.
  */
 function hadToWait(history: History, own: readonly Ownership[], call: Call): boolean {
   const { member, endMs } = call;

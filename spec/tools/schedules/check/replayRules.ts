@@ -1,7 +1,4 @@
-/**
- * Checks that no partition starts at an earlier offset than `auto.offset.reset` prescribes. See
- * docs/rules/delivery.md#no-stored-offset.
- */
+/** Checks that no partition starts at an earlier offset than `auto.offset.reset` prescribes. */
 import { RESET_DURATION_MS } from '../plan/Schedule';
 import {
   ageIsInDoubt,

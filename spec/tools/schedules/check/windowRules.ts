@@ -1,6 +1,6 @@
 /**
  * The rules that only windows have. The other rules apply to windows too, because their messages count as processed
- * only when their call resolves. See docs/rules/windows.md.
+ * only when their call resolves.
  */
 import {
   drainIsNotRecorded,

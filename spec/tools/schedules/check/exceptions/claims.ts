@@ -21,7 +21,6 @@ export const claimFailedDuringFault = exception((history, member: string, { from
 /**
  * Allows a cooperative member not to read a partition that it has just claimed, if an injected fault has deleted the
  * member's new owner znode. Without that znode, the member no longer owns the partition.
- * See docs/rules/jvm-groups.md#an-owner-node-disappears.
  */
 export const claimedNodeDisappeared = exception(
   (history, at: MemberPartition, atMs: number) => disappearedNode(history, at, atMs) !== undefined,
@@ -30,7 +29,6 @@ export const claimedNodeDisappeared = exception(
 /**
  * Allows a migrating member's JoinGroup to omit the partitions that the member owns in the ZooKeeper group. In the
  * migration phase `joining`, the member joins the coordinator, but still consumes as part of the ZooKeeper group.
- * See docs/rules/migrating.md#phases.
  */
 export const joinWhileReadingThroughZookeeper = exception(
   (_history, { side }: Ownership) => side === 'zookeeper',

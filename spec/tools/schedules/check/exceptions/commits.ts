@@ -21,7 +21,6 @@ import { disappearedNode } from './readers';
  * has asked for them. A migration copies offsets between ZooKeeper and Kafka, backs them up in ZooKeeper, and erases
  * the migration marks (offset metadata that names the migration's phase). `isCopy` in partitionHistories.ts recognises
  * these commits by the migration phase.
- * See docs/rules/migrating.md#phases.
  */
 export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);
 
@@ -92,7 +91,6 @@ export const finishDeletesOffsets = exception(
  * Allows a member to commit after it has given up on its ZooKeeper session and reported the partition as lost. The
  * commit must be a conditional write that succeeds only if that session is in fact still alive. This is safe, because a
  * live session still holds the owner znode, so no other member can have taken the partition.
- * See docs/rules/delivery.md#lost-session.
  */
 export const commitThroughLostSession = exception(
   (history, partition: PartitionHistory, commit: Commit) =>
@@ -123,8 +121,7 @@ export function lostOwnershipOf(
 /**
  * Allows the commit through a lost session to cover a message in progress, if `stream.commitOffsets()` declared it done
  * in the instant of the loss, but before it. That happens when a process resumes after its session's timeout. The call
- * came first if its positions still include the partition.
- * See docs/rules/delivery.md#lost-session and docs/guide/committing.md#commit-offsets-manually.
+ * came first if its positions still include the partition. See docs/guide/committing.md#commit-offsets-manually.
  */
 export const streamCommitsJustBeforeLoss = exception(
   (history, { member, partition, toMs }: Ownership, skip: Skip) =>
@@ -145,8 +142,6 @@ export const streamCommitsJustBeforeLoss = exception(
  * Applies when a member claims a partition but releases it before reading, as in a shutdown during a rebalance. The
  * member may then renew the stored offset, that is, commit it again unchanged. The member does own the partition, but
  * the history records an owner only once reading starts.
- * See "no event has announced" in docs/rules/monitoring.md#rebalance, and
- * docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalAtReleaseBeforeStart = exception(
   (history, { commits }: PartitionHistory, commit: Commit) => {
@@ -176,7 +171,6 @@ export const commitsOverlap = exception(
  * After a topic was recreated, allows the stored offset to go back to -1 ("no offset"). The previous commit must have
  * stored either 0 or a position in the old topic. Kafka deletes the offsets together with the topic, and a migrating
  * member then commits -1 to store its migration mark. A migration may also copy the -1 while the topic is still deleted.
- * See docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const offsetWasDeletedWithTopic = exception(
   (history, before: Commit, { member, partition, sentMs, isCopy }: Commit) => {
@@ -196,7 +190,6 @@ export const offsetWasDeletedWithTopic = exception(
  * A seek cancels neither the commit in flight nor the commit queued behind that one. So the first two distinct offsets
  * that are sent after a seek has resolved may still be positions from before the seek. If the commit `before` has one
  * of these offsets, allows the next commit, `lower`, to reduce the stored offset, but not below the seek's target.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const commitQueuedBeforeSeek = exception(
   (_history, { commits }: PartitionHistory, seek: Seek, before: Commit, lower: Commit) => {
@@ -215,7 +208,6 @@ export const commitQueuedBeforeSeek = exception(
  * when a seek resolved. A member normally ignores a request to commit a lower offset, but obeys it after a seek.
  * `before` is the commit that `lower` overwrites. This case does not apply if the application asked for `before` only
  * after the seek.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: Commit, lower: Commit) => {
   if (lower.member !== seek.member || lower.sentMs < seek.atMs) return false;
@@ -232,7 +224,6 @@ export const lowerCommitWaitedForSeek = exception((history, seek: Seek, before: 
  * Allows the automatic commit `lower` to reduce the stored offset to below a seek's target, if `lower` was sent right
  * after a commit that was in flight during the seek. In that case, `lower` may have been queued behind that commit, and
  * may still contain a position from before the seek.
- * See "one that is waiting behind it" in docs/rules/offsets.md#overlapping-commits.
  */
 export const automaticCommitWaitedForSeek = exception(
   (history, seek: Seek, before: Commit, lower: Commit) =>
@@ -244,8 +235,8 @@ export const automaticCommitWaitedForSeek = exception(
 
 /**
  * After a forward or backward seek, allows a commit to reduce the stored offset to below the seek's target, if the
- * application has asked to commit exactly that offset.
- * See "even with a lower offset" in docs/rules/offsets.md#overlapping-commits.
+ * application has asked to commit exactly that offset. After a seek, a member obeys the latest commit, even if its
+ * offset is lower.
  */
 export const applicationLowersOffsetAfterSeek = exception((history, lower: Commit) =>
   callsFor(history, lower).some(({ fromMs }) => fromMs <= lower.sentMs),
@@ -255,6 +246,5 @@ export const applicationLowersOffsetAfterSeek = exception((history, lower: Commi
  * With manual commits, allows the stored offset to go back because of a seek, even if the old, higher offset was
  * committed again after the seek. A member repeats the stored offset in this way to keep it from expiring, regardless
  * of the member's current position.
- * See docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');

@@ -29,7 +29,6 @@ export function mayBeDelayedCommit(history: History, partition: PartitionHistory
 /**
  * Allows a member's commit to Kafka to overwrite a newer offset, if an injected fault deleted that member's owner znode
  * before the commit arrived. The partition may have a new owner by then, while the member's session is still valid.
- * See docs/rules/jvm-groups.md#an-owner-node-disappears.
  */
 export const commitAfterOwnerNodeDisappeared = exception(
   (history, commit: Commit) =>
@@ -41,7 +40,6 @@ export const commitAfterOwnerNodeDisappeared = exception(
  * znode, and another member had created it again when the commit was stored. Either may then lower the other's offset.
  * The commit must have been sent while the member still took itself for the owner, and at most one second after the
  * deletion. A member believes a watch event only once it has read the znode, and that read waits behind slow writes.
- * See "until it has confirmed the deletion" in docs/rules/jvm-groups.md#an-owner-node-disappears.
  */
 export const commitCrossesNextOwner = exception(
   (history, { ownerships }: PartitionHistory, commit: Commit) => {
@@ -63,7 +61,6 @@ export const commitCrossesNextOwner = exception(
  * abandoned if its connection closed before the response came. Such a commit can be delayed in the network, and the
  * coordinator accepts it because its generation is still valid. This does not apply once another member owns the
  * partition, because the coordinator then refuses the commit.
- * See "a commit that was delayed" in docs/rules/delivery.md#crash.
  */
 export const abandonedCommitOfCurrentOwner = exception(
   (_history, { ownerships }: PartitionHistory, { member, isAbandoned, arrivedMs }: Commit) =>
@@ -74,7 +71,6 @@ export const abandonedCommitOfCurrentOwner = exception(
  * Allows an abandoned commit to Kafka to overwrite any newer commit, if the sender has not joined the coordinator's
  * group. Such a commit can be delayed in the network, and has no generation by which the coordinator could refuse it.
  * The same holds for the commits with which a migration copies offsets.
- * See "a commit that was delayed" in docs/rules/delivery.md#crash.
  */
 export const abandonedCommitOfNonMember = exception((_history, { isAbandoned }: Commit) => isAbandoned);
 
@@ -82,7 +78,6 @@ export const abandonedCommitOfNonMember = exception((_history, { isAbandoned }: 
  * In a ZooKeeper group, allows a commit to Kafka to overwrite a newer commit, if the sender stopped owning the
  * partition while the commit was in flight. Kafka cannot refuse the commit, because it does not know the owners in a
  * ZooKeeper group.
- * See "a commit that was delayed" in docs/rules/delivery.md#crash.
  */
 export const commitOutlastsOwnership = exception(
   (_history, { ownerships }: PartitionHistory, { member, sentMs, atMs }: Commit) =>
@@ -93,7 +88,6 @@ export const commitOutlastsOwnership = exception(
  * In a ZooKeeper group, allows a commit to Kafka to overwrite a newer commit, if the sender's process was suspended
  * while the commit was in flight. The sender's session may have expired meanwhile, but the history shows that loss only
  * once the process resumes.
- * See "a commit that was delayed" in docs/rules/delivery.md#crash.
  */
 export const commitOfSuspendedProcess = exception((history, { member, sentMs, atMs }: Commit) =>
   history.faultsOf(member, { fromMs: sentMs, toMs: atMs }).some(({ kind }) => kind === 'stall'),
@@ -103,7 +97,6 @@ export const commitOfSuspendedProcess = exception((history, { member, sentMs, at
  * With `group.membership=none`, allows a killed process's commit to arrive at ZooKeeper after the next process has read
  * the offsets. Either process may then overwrite the other's offset. The killed process's session stays valid until it
  * expires, and without a group there is no owner znode that makes the next process wait.
- * See "a commit that was delayed" in docs/rules/delivery.md#crash.
  */
 export const abandonedCommitWithoutGroup = exception(
   (history, { member, arrivedMs }: Commit) =>

@@ -20,7 +20,6 @@ export const expiredOffsetIsNotInUse = exception(
 /**
  * During a migration, allows an offset in Kafka to expire while the partition's owner still consumes as part of the
  * ZooKeeper group. In those migration phases, the current offsets are in ZooKeeper, whatever `offsets.storage` says.
- * See docs/rules/migrating.md#phases.
  */
 export const migrationKeepsOffsetsInZookeeper = exception(
   (history, { member, side }: Ownership, { fromMs, toMs }: Period) =>
@@ -40,7 +39,6 @@ export const renewalFailsDuringFault = exception((history, { member }: Ownership
 /**
  * With manual commits, allows a member to postpone the renewal of an offset for 15 minutes while the partition delivers
  * messages. The application may be committing those messages through another client.
- * See docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsWhileMessagesArrive = exception(
   (history, owner: Ownership, period: Period) =>
@@ -52,7 +50,6 @@ export const renewalWaitsWhileMessagesArrive = exception(
  * With manual commits on Kafka 1.1, allows a member to postpone the renewal of an offset for 15 minutes if it has
  * delivered messages that are not committed yet. The application may be committing them in an open transaction, and
  * Kafka 1.1 does not report such pending commits.
- * See docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsAfterUncommittedMessages = exception(
   (history, owner: Ownership, period: Period, storedOffset: number) =>
@@ -64,7 +61,6 @@ export const renewalWaitsAfterUncommittedMessages = exception(
 /**
  * With manual commits and `group.membership=none`, allows a member to postpone the renewal of an offset for 15 minutes,
  * as long as the member has not committed anything. Such a member might just be inspecting another group's messages.
- * See docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalWaitsWithoutGroup = exception(
   (history, owner: Ownership, period: Period) =>
@@ -98,7 +94,6 @@ function lastDelivery(
 /**
  * Allows a migrating member to commit its mark with -1 ("no offset") after the stored offset has expired. It does that
  * before it starts the partition, so `offsetsHaveExpired` does not apply yet.
- * See docs/rules/delivery.md#how-long-offsets-last and docs/rules/migrating.md#starting-without-zookeeper.
  */
 export const markFollowsExpiry = exception(
   (history, before: Commit, { partition, offset, isMarked = false, sentMs }: Commit) =>
@@ -112,8 +107,8 @@ export const markFollowsExpiry = exception(
 /**
  * Allows repeats, skips and jumps of the stored offset in a partition, once offsets of its topic have expired and an
  * owner has then started without an offset. In that case the group starts like a new group, so with `smallest` it may
- * only repeat messages. The rule "offsets last" checks separately whether the expiry itself was allowed.
- * See docs/rules/delivery.md#how-long-offsets-last.
+ * only repeat messages. The rule "offsets last" checks separately whether the expiry itself was allowed. See
+ * docs/guide/guarantees.md#offsets-that-expire.
  */
 export const offsetsHaveExpired = exception(
   (history, { name, ownerships }: PartitionHistory, { rule, atMs }: Violation) => {
@@ -133,7 +128,6 @@ export const offsetsHaveExpired = exception(
  * Allows the owner `next` to start without an offset although the previous owner did a seek, if the stored offset has
  * expired in between. That offset must lie between `least` and `most`, where `next` would otherwise have had to start.
  * The rule "offsets last" checks whether the expiry was allowed.
- * See docs/rules/delivery.md#how-long-offsets-last.
  */
 export const offsetExpiredAfterSeek = exception(
   (history, { partition, toMs }: Ownership, next: Ownership, least: number, most: number) =>

@@ -1,8 +1,8 @@
 /**
  * All cases in which the checker relaxes one of its rules. They are called exceptions, but are not thrown errors. Each
- * exception's comment says what it allows and why, and then links to the manual or names a "limit of the measurement":
- * something that the recorded history cannot show. These files also export a few plain functions that combine
- * exceptions.
+ * exception's comment is the record of its race: it says what is allowed and why, without relying on the manual. A
+ * "limit of the measurement" is something that the recorded history cannot show. These files also export a few plain
+ * functions that combine exceptions.
  */
 export * from './claims';
 export * from './commits';

@@ -36,7 +36,6 @@ export const unorderedLoopStartsOutOfOrder = exception((history, member: string)
 /**
  * In a scene (a scripted scenario without random faults), allows delivered offsets to go back after a topic was
  * deleted, because the recreated topic starts again at 0. Progress.ts still checks each delivered offset.
- * See docs/rules/delivery.md#recreated-topic.
  */
 export const sceneRecreatesTopic = exception((scene, { atMs }: Delivery) =>
   scene.all('topic deleted').some((one) => one.atMs < atMs),
@@ -67,7 +66,6 @@ export const deliveryAtMomentOfPause = exception(
 /**
  * Allows a paused partition to deliver messages after the application has removed the topic's streams and added them
  * again. The pause ends with the removed streams.
- * See docs/rules/streams.md#add-and-remove-topics.
  */
 export const pauseEndsWithItsStreams = exception(
   (_history, { topic }: EntryOf<'streams ending'>, { partition }: Ownership) => topic === topicOf(partition),
@@ -77,7 +75,6 @@ export const pauseEndsWithItsStreams = exception(
  * Skips the rule "until holds" for a loop if the application removed the topic's streams while the loop ran. The
  * removal ends the loop early. Also, if the topic is added again, the checker cannot tell the new stream from the old
  * one, because they have the same name.
- * See docs/rules/streams.md#add-and-remove-topics.
  */
 export const removalEndsLoop = exception(
   (history, { member, scope, sinceMs, atMs }: EntryOf<'end reached'>) => {
@@ -92,7 +89,6 @@ export const removalEndsLoop = exception(
 /**
  * Allows a loop with `until` to deliver messages beyond its end offset, if the member fetched them before a truncation
  * or recreation moved the partition back. The brokers may no longer have those messages.
- * See docs/rules/offsets.md#stop-at-given-offsets.
  */
 export const untilDeliversRemovedMessages = exception(
   (history, { member, partition, offset, value, atMs }: Delivery) => {
@@ -109,7 +105,6 @@ export const untilDeliversRemovedMessages = exception(
 /**
  * Allows a loop with `until` to stop before its end offset, if the partition's log was truncated or recreated before
  * the loop stopped. The log may then no longer reach that offset, or the member's position may have moved back.
- * See "or earlier if its log ends" in docs/rules/offsets.md#stop-at-given-offsets.
  */
 export const rewriteMovesEnd = exception(
   (history, { atMs }: EntryOf<'end reached'>, partition: string) =>
@@ -131,8 +126,8 @@ export const seekAtMomentOfLoopEnd = exception(
 
 /**
  * Allows a loop with `until` to omit the messages that `leftAgainAfterListedCommit` lets a loop pass, because the
- * application has committed them. The owner must have processed all others before `endOffset` by `byMs`.
- * See "an explicit offset" in docs/guide/guarantees.md#committing-too-early.
+ * application has committed them. The owner must have processed all others before `endOffset` by `byMs`. See
+ * docs/guide/guarantees.md#committing-too-early.
  */
 export const untilOmitsCommittedMessages = exception(
   (history, partition: PartitionHistory, owner: Ownership, byMs: number, endOffset: number) => {
@@ -153,7 +148,6 @@ export const untilOmitsCommittedMessages = exception(
 /**
  * Allows a loop with `until` to reject for a topic that exists, while a broker serves empty metadata or is isolated.
  * Such a broker may not list the topic, and a member believes that after a few seconds.
- * See docs/rules/brokers.md#finding-leaders.
  */
 export const brokerHidesTopic = exception((history, member: string, period: Period) =>
   history
@@ -169,7 +163,6 @@ export const brokerHidesTopic = exception((history, member: string, period: Peri
 /**
  * Allows a loop with `until` to end normally although its topic does not exist, if a fault may have kept the member
  * from asking for the topic. An outage does not keep a member without partitions from ending.
- * See docs/rules/offsets.md#stop-at-given-offsets.
  */
 export const outageHidesMissingTopic = exception(
   (history, { member, sinceMs, atMs }: EntryOf<'end reached'>) =>

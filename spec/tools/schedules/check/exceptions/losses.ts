@@ -9,7 +9,6 @@ import type { Delivery, Seek } from '../PartitionHistory';
 /**
  * Allows messages to stay unprocessed if no running member was subscribed to their topic at the run's final check of
  * the group. The members that read the topic earlier have left the group, or have removed their streams for the topic.
- * See docs/rules/streams.md#add-and-remove-topics.
  */
 export const topicHasNoSubscriber = exception(
   (history, partition: string) => history.probeOf(partition) === undefined,
@@ -28,7 +27,6 @@ export const writtenAfterLastSurvey = exception(
  * Allows a forward seek to also skip the earlier messages that the member was still processing, even if that work began
  * before a rebalance. After a seek, the member ignores the results of such work. So the checker counts every message
  * from the oldest unfinished one up to the seek's target as skipped rather than lost. This does not apply to windows.
- * See docs/rules/streams.md#concurrent-processing.
  */
 export const seekPassesWorkInProgress = exception(
   (_history, { member, calledMs }: Seek, delivery: Delivery) =>
@@ -38,8 +36,7 @@ export const seekPassesWorkInProgress = exception(
 /**
  * Allows a loop to continue at `next`, after the messages at which the last loop was left, if the application had listed
  * that offset in a commit when it left them the time before. They came again only because the commit was still in
- * flight. It must have resolved before `next` is delivered.
- * See "an explicit offset" in docs/guide/guarantees.md#committing-too-early.
+ * flight. It must have resolved before `next` is delivered. See docs/guide/guarantees.md#committing-too-early.
  */
 export const leftAgainAfterListedCommit = exception((history, left: LoopItem, next: LoopItem) => {
   const earlier = loopItemsOf(history).find((one) => one.next === left);

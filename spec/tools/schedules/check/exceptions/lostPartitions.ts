@@ -60,15 +60,15 @@ export const noGroupId = exception(({ rules }) => rules.commits === 'never');
 
 /**
  * Allows an owner whose process was killed to make no final commit. The next owner then repeats the messages since the
- * last stored commit.
- * See docs/rules/delivery.md#crash.
+ * last stored commit. See docs/guide/guarantees.md#after-a-crash.
  */
 export const ownerWasKilled = exception((_history, { end }: Ownership) => end === 'killed');
 
 /**
  * Allows a member to lose a partition without a final commit, up to one session timeout after a fault disturbed the
- * member's connection to the servers that keep its session (ZooKeeper or Kafka).
- * See docs/rules/delivery.md#lost-session.
+ * member's connection to the servers that keep its session (ZooKeeper or Kafka). A member stops as soon as its session
+ * could have expired, because the partition may have a new owner by then. See
+ * docs/guide/guarantees.md#after-a-lost-session.
  */
 export const sessionLostAfterFault = exception((history, owner: Ownership) => {
   const { member, side, end } = owner;
@@ -82,8 +82,8 @@ export const sessionLostAfterFault = exception((history, owner: Ownership) => {
 
 /**
  * Allows an owner's final commit to fail, up to one session timeout after a fault disturbed the owner's connection to
- * the offset store. The owner must have logged the failure.
- * See "The final commit fails" in docs/rules/delivery.md#rebalance-and-shutdown.
+ * the offset store. The owner must have logged the failure. It releases the partition all the same, so the next owner
+ * repeats the messages since the previous commit.
  */
 export const lastCommitFailedAfterFault = exception((history, owner: Ownership) => {
   const store = owner.side === 'zookeeper' ? history.rules.store : 'kafka';
@@ -104,7 +104,6 @@ function lastSessionTimeout(history: History, owner: Ownership): Period {
  * Allows a member to lose a partition because the previous owner deleted the member's new owner znode by mistake. That
  * happens if the schedule deletes the old znode while the previous owner's own delete request is in flight. The request
  * then hits the new znode, because ZooKeeper cannot make a deletion depend on who owns the znode.
- * See "Someone has deleted" in docs/rules/monitoring.md#rebalance.
  */
 export const formerOwnerDeletedNewNode = exception((history, { partition, end, toMs }: Ownership) => {
   if (end !== 'lost') return false;
@@ -131,7 +130,6 @@ const HEARTBEAT_MS = 5_000;
  * a JoinGroup. That is `max.poll.interval.ms`, but at least the session timeout plus two heartbeat intervals. On Kafka
  * 0.9, it is the session timeout. After that time, the coordinator removes the members that have not joined. The member
  * cannot tell whether its JoinGroup arrived, so it must assume that it was removed.
- * See "If a rebalance outlasts" in docs/rules/groups.md#in-a-coordinator-group.
  */
 export const rebalanceOutlastedItsTimeout = exception((history, { member, side, end, toMs }: Ownership) => {
   if (end !== 'lost' || side !== 'coordinator') return false;
@@ -153,7 +151,6 @@ export const rebalanceOutlastedItsTimeout = exception((history, { member, side, 
  * because these brokers renew no session between JoinGroup and SyncGroup. The wait must have lasted at least a third of
  * a session timeout. Some member must also have had a fault during that rebalance, or up to one session timeout
  * earlier. A fault of any member counts, because the history does not show which member is the leader.
- * See "the group leader crashes" in docs/rules/groups.md#in-a-coordinator-group.
  */
 export const leaderDidNotAssign = exception((history, { member, side, end, toMs }: Ownership) => {
   const { kafka, sessionMs } = history.rules;
@@ -174,7 +171,6 @@ export const leaderDidNotAssign = exception((history, { member, side, end, toMs 
  * applies only to groups that have also had members using Kafka 4's protocol. When the last such member leaves, the
  * coordinator converts the group back to the classic protocol, and uses the group epoch as the new generation. The
  * classic member's generation may then be out of date.
- * See "When the group converts back" in docs/rules/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackToClassic = exception(
   (history, { member, end, hasFailedCommit, toMs }: Ownership) => {
@@ -209,7 +205,6 @@ const INITIAL_DELAY_MS = 3_000;
  * Allows commits to Kafka to fail for about a session timeout, if a fault delayed a JoinGroup until the group had
  * migrated back to ZooKeeper. The coordinator accepts the late JoinGroup, so it no longer sees the group as empty. It
  * then refuses commits from the ZooKeeper members, because they have not joined the coordinator's group.
- * See docs/rules/migrating.md#limits.
  */
 export const joinDelayedUntilAfterReturn = exception(
   (history, { member, sentMs, arrivedMs }: EntryOf<'join request'>) =>

@@ -36,7 +36,6 @@ export function isOverlookedByConversion(history: History, at: MemberPartition, 
  * Allows a member to act as the owner for up to one session timeout after the schedule has expired the member's session
  * on the server. The member cannot know of the expiry until the server reports it, or the member's own session timer
  * fires. Of a migrating member's sessions, only the one through which it got its partitions counts.
- * See docs/rules/delivery.md#lost-session.
  */
 export const sessionWasEndedOnServer = exception((history, { member }: MemberPartition, atMs: number) => {
   const isLostSession = (lost: EntryOf<'lost'>): boolean =>
@@ -62,7 +61,6 @@ export const WATCH_DELAY_MS = 1_000;
 /**
  * Allows a member to act as the owner for one second after the schedule has deleted the member's owner znode, and then
  * to lose the partition. The member learns of the deletion only from a watch event.
- * See docs/rules/jvm-groups.md#an-owner-node-disappears.
  */
 export const ownerNodeHasJustDisappeared = exception((history, at: MemberPartition, atMs: number) => {
   const deletion = disappearedNode(history, at, atMs);
@@ -72,7 +70,6 @@ export const ownerNodeHasJustDisappeared = exception((history, at: MemberPartiti
 /**
  * If a fault cut the member off from ZooKeeper, allows it to act as the owner for one session timeout longer than
  * `ownerNodeHasJustDisappeared` does. A disconnected member cannot notice that its owner znode was deleted.
- * See docs/rules/jvm-groups.md#an-owner-node-disappears.
  */
 export const ownerNodeDisappearedDuringFault = exception((history, at: MemberPartition, atMs: number) => {
   const { sessionMs, slackMs } = history.rules;
@@ -110,7 +107,6 @@ export function disappearedNode(
  * member already has. This happens if a member with Kafka 4's protocol joins before the classic member has released the
  * partition. The coordinator converts the group to that protocol, and treats the partition as free, because it is not
  * in the classic member's last assignment.
- * See "Wait for each rebalance" in docs/rules/groups.md#switch-a-running-group.
  */
 export const groupConvertedDuringRelease = exception(
   (history, { member, partition }: MemberPartition, atMs: number) => {
@@ -138,7 +134,6 @@ export const groupConvertedDuringRelease = exception(
  * for one session timeout after the second conversion. The two conversions make the coordinator assume that the member
  * already has its target assignment, which the member never received. So the coordinator may give the member's old
  * partitions to others without revoking them.
- * See "Wait for each rebalance" in docs/rules/groups.md#switch-a-running-group.
  */
 export const groupConvertedBackAndForth = exception((history, { member }: MemberPartition, atMs: number) => {
   const assignment = history.of(member, 'assignment').findLast((one) => one.atMs <= atMs);
@@ -152,7 +147,6 @@ export const groupConvertedBackAndForth = exception((history, { member }: Member
  * Allows a member with the classic protocol to act as the owner for one session timeout after the topic was recreated,
  * if the group was converted to Kafka 4's protocol since the member last joined. The coordinator assigns the new
  * topic's partitions at once, and the member learns of the conversion only when it joins again.
- * See "Do not delete and recreate" in docs/rules/groups.md#switch-a-running-group.
  */
 export const topicRecreatedDuringConversion = exception(
   (history, { member, partition }: MemberPartition, atMs: number) => {
@@ -181,7 +175,6 @@ const RESUME_MS = 2_000;
  * Allows a member to deliver one message or batch when its process resumes from a suspension, although the partition
  * has a new owner. The process may have been suspended after it checked its session, but before it called the
  * application. This does not apply to simulated runs, in which `slackMs` is 0.
- * See docs/rules/delivery.md#lost-session.
  */
 export const resumedProcessDeliversOnce = exception(
   (history, { deliveries }: PartitionHistory, { member, atMs }: Delivery) => {
@@ -201,7 +194,6 @@ export const resumedProcessDeliversOnce = exception(
  * Allows a member to deliver a message of a deleted topic while another member already reads the recreated topic. With
  * Kafka 4's protocol, the coordinator treats the recreated partition as a different partition, and assigns it without
  * waiting for the old partition to be released.
- * See docs/rules/delivery.md#recreated-topic.
  */
 export const messageOfDeletedTopic = exception((history, { partition, value }: Delivery) => {
   const rewrite = history.rewriteOf(partition);

@@ -9,9 +9,8 @@ import { hadSlowStream } from './releases';
 
 /**
  * Allows a seek or commit to reject once its member has called `shutdown()`, which releases the partitions and closes
- * the connector. This does not apply to a commit of the listener that the shutdown has called and is waiting for.
- * See docs/rules/offsets.md#commits-and-seeks-during-a-rebalance and `CONNECTOR_CLOSED` in
- * docs/reference/errors.md#settings-and-calls.
+ * the connector. This does not apply to a commit of the listener that the shutdown has called and is waiting for. See
+ * `CONNECTOR_CLOSED` in docs/reference/errors.md#settings-and-calls.
  */
 export const callDuringShutdown = exception((history, { member, origin, request, endMs }: Call) => {
   if (!history.isShuttingDown(member, endMs)) return false;
@@ -25,7 +24,6 @@ export const callDuringShutdown = exception((history, { member, origin, request,
 /**
  * Allows a seek or commit for a specific partition to reject with `NOT_OWNED`, if the member does not own that
  * partition or has stopped reading it.
- * See docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const partitionIsNotOwned = exception(
   (_history, { request, position, endMs }: Call, covered: readonly Ownership[]) => {
@@ -37,7 +35,6 @@ export const partitionIsNotOwned = exception(
 /**
  * Allows a commit to fail if the member owned none of the commit's partitions during the call, as after a lost session.
  * If a rebalance is in progress, the call must still wait for that rebalance.
- * See docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const commitFailsWithoutPartitions = exception(
   (_history, covered: readonly Ownership[]) => covered.length === 0,
@@ -66,8 +63,8 @@ export const commitFailsDuringRebalance = exception((history, call: Call) => {
 });
 
 /**
- * Allows a commit to fail up to one session timeout after a fault between the member and the offset store.
- * See "The servers are unreachable" in docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
+ * Allows a commit to fail up to one session timeout after a fault between the member and the offset store. A commit
+ * that cannot reach the store rejects, without waiting for a rebalance.
  */
 export const commitFailsDuringFault = exception((history, call: Call) => {
   const store = history.rules.membership === 'migrating' ? 'kafka' : history.rules.store;
@@ -76,8 +73,8 @@ export const commitFailsDuringFault = exception((history, call: Call) => {
 
 /**
  * Allows a seek to reject if it has to ask a broker for the target offset, and the member or a server had a fault
- * during the call or up to one session timeout earlier.
- * See "The servers are unreachable" in docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
+ * during the call or up to one session timeout earlier. The request for that offset can then fail, and the application
+ * must call `seek` again.
  */
 export const seekFailsDuringFault = exception(
   (history, call: Call) =>
@@ -122,14 +119,12 @@ function withSessionTimeoutBefore(history: History, { atMs, endMs }: Pick<Call, 
 /**
  * Allows a call from a rebalance listener to reject instead of waiting for partitions, because the rebalance is waiting
  * for that listener.
- * See docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const listenerCannotWait = exception((_history, { origin }: Call) => origin.place === 'listener');
 
 /**
  * Allows a call to reject instead of waiting for partitions, if the member gave up partitions because a stream exceeded
  * `max.poll.interval.ms`. If all of a member's streams are too slow, the member leaves the group.
- * See docs/rules/groups.md#slow-messages.
  */
 export const slowMemberCannotWait = exception((history, former: readonly Ownership[]) =>
   former.some((owner) => hadSlowStream(history, owner)),
@@ -138,8 +133,7 @@ export const slowMemberCannotWait = exception((history, former: readonly Ownersh
 /**
  * Allows a call that is waiting for partitions to reject if the member's rebalances keep failing. They must have been
  * failing for the drain timeout plus the commit timeout, counted from the first failure after the member's last
- * successful rebalance.
- * See "The rebalance keeps failing" in docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
+ * successful rebalance. Without that limit, the call could wait for ever.
  */
 export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
   const succeededMs = history.of(member, 'rebalanced').findLast(({ atMs }) => atMs < endMs)?.atMs ?? 0;
@@ -152,8 +146,8 @@ export const waitHasTimedOut = exception((history, { member, endMs }: Call) => {
 });
 
 /**
- * Allows a call that is waiting for partitions to reject if the coordinator has refused the member's last JoinGroup.
- * See "refuse the member" in docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
+ * Allows a call that is waiting for partitions to reject if the coordinator has refused the member's last JoinGroup. A
+ * refused member rejects its waiting calls, instead of holding them until it retries the rebalance.
  */
 export const waitEndsWithRefusedJoin = exception(
   (history, { member, endMs }: Call) =>
@@ -162,8 +156,9 @@ export const waitEndsWithRefusedJoin = exception(
 
 /**
  * Allows a call that is waiting for partitions to reject if the member had a fault. `sinceMs` is the time at which the
- * member gave up its last partition. A fault counts from one session timeout before `sinceMs` until the call ends.
- * See "The servers are unreachable" in docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
+ * member gave up its last partition. A fault counts from one session timeout before `sinceMs` until the call ends. A
+ * member that cannot reach the servers rejects its waiting calls, instead of holding them until it retries the
+ * rebalance.
  */
 export const waitEndsWithFault = exception((history, { member, endMs }: Call, sinceMs: number) =>
   hadFaultOrStall(history, member, withSessionTimeoutBefore(history, { atMs: sinceMs, endMs }), 'kafka'),

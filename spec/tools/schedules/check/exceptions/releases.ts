@@ -12,24 +12,19 @@ import { busyPeriodsOf, windowsOf } from '../Window';
 /**
  * Allows a member to release all its partitions in a rebalance, if it has fallen back from Kafka 4's protocol to the
  * classic protocol. The member then uses its classic assignment strategy, which may be eager.
- * See docs/rules/groups.md#when-a-member-falls-back-to-the-classic-protocol.
  */
 export const fellBackToClassicProtocol = exception((history, member: string) =>
   history.hasFallenBack(member),
 );
 
-/**
- * Allows a member to release all its partitions once it has called `shutdown()`.
- * See docs/rules/streams.md#shutting-down.
- */
+/** Allows a member to release all its partitions once it has called `shutdown()`. */
 export const releaseForShutdown = exception((history, { member, toMs }: Ownership) =>
   history.isShuttingDown(member, toMs),
 );
 
 /**
  * Allows a member to release the partitions of a topic while `removeMessageStreams` is removing that topic, even if the
- * application then adds the topic again.
- * See docs/rules/streams.md#add-and-remove-topics.
+ * application then adds the topic again. A removal always releases the partitions and ends their loops.
  */
 export const releaseForRemoval = exception((history, { member, partition, toMs }: Ownership) => {
   const count = (type: 'removing' | 'streams ending', byMs: number): number =>
@@ -40,7 +35,6 @@ export const releaseForRemoval = exception((history, { member, partition, toMs }
 /**
  * Allows a member to release a partition up to one session timeout after its topic was deleted. Topic filters stop
  * selecting a deleted topic, and the group's leader stops assigning its partitions.
- * See docs/rules/delivery.md#recreated-topic.
  */
 export const releaseOfDeletedTopic = exception(
   (history, { member, partition, toMs }: Ownership) =>
@@ -111,7 +105,6 @@ export const releaseBeforeStart = exception(
 /**
  * Allows a member to release a partition if one of the member's streams has just exceeded `max.poll.interval.ms`. A
  * slow stream's partitions are reassigned, and they return when that stream asks for its next message.
- * See docs/rules/groups.md#slow-messages.
  */
 export const releaseBySlowStream = exception(hadSlowStream);
 
@@ -119,7 +112,6 @@ export const releaseBySlowStream = exception(hadSlowStream);
  * Applies when a stream exceeded `max.poll.interval.ms`, and another stream of the same member took over its partition.
  * Allows the member to release the partition in order to give it back to the first stream. There is no time limit for
  * this release, because the takeover itself may have taken a long time.
- * See docs/rules/groups.md#slow-messages.
  */
 export const returnToSlowStream = exception(
   (history, before: Ownership | undefined, owner: Ownership, next: Ownership | undefined) =>

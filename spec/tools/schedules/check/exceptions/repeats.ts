@@ -47,15 +47,14 @@ export function mayRepeatAfterRelease(
 
 /**
  * Allows repeats from the first message that was unfinished when the member lost the partition. A member does not wait
- * for work in progress on a lost partition.
- * See docs/rules/delivery.md#lost-session.
+ * for work in progress on a lost partition. See docs/guide/guarantees.md#after-a-lost-session.
  */
 export const lossDoesNotWaitForWork = exception((_history, { end }: Ownership) => end === 'lost');
 
 /**
  * Allows repeats if the owner waited for its work in progress until the drain timeout, and then released the partition.
- * The repeats may start at the first message that was unfinished at the timeout.
- * See "Your code is still busy" in docs/rules/delivery.md#rebalance-and-shutdown.
+ * The repeats may start at the first message that was unfinished at the timeout. See
+ * docs/guide/guarantees.md#in-a-rebalance-or-shutdown.
  */
 export const workOutlastsDrainTimeout = exception(
   (history, partition: PartitionHistory, owner: Ownership, offset: number) => {
@@ -95,7 +94,6 @@ function unfinishedFailures(history: History, partition: PartitionHistory, owner
 /**
  * Allows a failed message to be repeated after a release, if no later message had overtaken it. A drain cancels the
  * retries of such a message, because that repeats no other work.
- * See "A call of `forEach` fails" in docs/rules/delivery.md#rebalance-and-shutdown.
  */
 export const releaseCancelsRetry = exception(
   (history, { deliveries }: PartitionHistory, { delivery }: Failed) => {
@@ -114,8 +112,8 @@ const DRAIN_RETRIES_MS = 2_000;
 
 /**
  * Allows repeats from an overtaken message on, if it has used up its retries during the drain, or its next retry may
- * have been due after the drain's first 2 s.
- * See "A call of `forEach` fails" in docs/rules/delivery.md#rebalance-and-shutdown.
+ * have been due after the drain's first 2 s. A drain starts retries only for that long, and the messages that have
+ * overtaken the failed one cannot be committed without it.
  */
 export const retriesEndInDrain = exception(
   (history, { member, stopMs }: Ownership, { failuresMs }: Failed) => {
@@ -132,7 +130,6 @@ export const retriesEndInDrain = exception(
  * With `order: 'key'` or `'none'`, allows repeats after a release if the application had ended the stream's loop.
  * Without a loop, a queued message that later messages have overtaken stays unprocessed. The repeats may start at the
  * first message that was unfinished when the release began.
- * See docs/rules/streams.md#rebalance-and-shutdown.
  */
 export const releaseWithoutLoop = exception(
   (history, owner: Ownership) =>
@@ -143,7 +140,6 @@ export const releaseWithoutLoop = exception(
  * With `order: 'key'` or `'none'`, allows repeats after the release of a paused partition. If later messages have
  * overtaken a waiting message, that message cannot start during the pause, so the later messages cannot be committed.
  * The repeats may start at the first message that was unfinished when the release began.
- * See docs/rules/streams.md#rebalance-and-shutdown.
  */
 export const releaseDuringPause = exception(
   (history, owner: Ownership) =>
@@ -161,7 +157,6 @@ function isDuringRelease(history: History, owner: Ownership, cause: TimeWithoutD
  * comes after an unfinished message. When a handler marks only part of a batch, later batches can overtake the unmarked
  * messages, and those messages are not delivered again during a release. The repeats may start at the first message
  * that was unfinished when the release began.
- * See docs/rules/streams.md#rebalance-and-shutdown.
  */
 export const partlyMarkedBatchIsOvertaken = exception(
   (history, partition: PartitionHistory, owner: Ownership) => {
@@ -178,7 +173,6 @@ export const partlyMarkedBatchIsOvertaken = exception(
  * Applies when a stream's loop finished a message while earlier messages were unfinished, and the loop was then aborted
  * or rejected. The member cannot commit the finished message until the stream's next loop has got past it. If the
  * partition is released before then, that message and later ones may be repeated.
- * See "an aborted loop" in docs/rules/streams.md#rebalance-and-shutdown.
  */
 export const earlierLoopFinishedAhead = exception(
   (history, partition: PartitionHistory, owner: Ownership, offset: number) => {
@@ -202,8 +196,8 @@ export const earlierLoopFinishedAhead = exception(
 
 /**
  * Allows a former owner to deliver a message that a newer owner has delivered already. The rule "one reader at a time"
- * checks separately whether the former owner may still deliver at all.
- * See "Both can deliver" in docs/rules/delivery.md#lost-session.
+ * checks separately whether the former owner may still deliver at all. That happens while a member does not know yet
+ * that it has lost the partition, as when its session was ended on the server.
  */
 export const formerOwnerStillDelivers = exception(
   (_history, owner: Ownership, newer: Ownership) => newer.fromMs > owner.fromMs,
@@ -232,7 +226,6 @@ export const commitAfterSeekMayBeLower = exception(
  * Applies when a member seeks back, releases the partition without committing the new position, and gets the partition
  * straight back. The member then continues at its own position, which may be below the stored offset. So it may repeat
  * the messages that were unfinished at the release, even those below the stored offset.
- * See "gets the same partition back" in docs/rules/delivery.md#rebalance-and-shutdown.
  */
 export const sameMemberResumesAfterSeek = exception(
   (_history, { seeks }: PartitionHistory, before: Ownership, next: Ownership) =>
@@ -244,8 +237,6 @@ export const sameMemberResumesAfterSeek = exception(
  * between. The member may then repeat messages from that seek's offset on, because the application may have wanted to
  * retry the message at that offset. If further rebalances come before the member has reached `offset` again, the repeat
  * may follow them, as long as the member keeps getting the partition back. `before` has last delivered that offset.
- * See "the refused seek" in docs/rules/offsets.md#start-at-another-position, and "gets the same partition back" in
- * docs/rules/delivery.md#rebalance-and-shutdown.
  * Limit of the measurement: a refused seek to `'earliest'` has no effect, but counts here, because it is recorded as a
  * seek to offset 0.
  */
@@ -322,8 +313,8 @@ export const leftMessageComesDespiteCommit = exception(
 
 /**
  * Allows a stream's next loop to deliver a failed message again, if the previous loop rejected while that message was
- * waiting for a retry. The checker counts the two deliveries as one.
- * See docs/rules/streams.md#failures.
+ * waiting for a retry. The checker counts the two deliveries as one. The message is still unprocessed, so it must come
+ * again.
  */
 export const rejectedLoopCancelsRetry = exception((history, earlier: readonly Delivery[], next: Delivery) => {
   const { member, partition, offset, value, ownership, seek, atMs } = next;
@@ -346,8 +337,8 @@ export const rejectedLoopCancelsRetry = exception((history, earlier: readonly De
 
 /**
  * In a scene (a scripted scenario without random faults), allows the next owner to go back to the stored offset if the
- * previous owner lost the partition or was killed, and so could not commit.
- * See docs/rules/delivery.md#lost-session and docs/rules/delivery.md#crash.
+ * previous owner lost the partition or was killed, and so could not commit. See
+ * docs/guide/guarantees.md#when-messages-are-repeated.
  */
 export const ownerLostPartitionInScene = exception(
   (_history, { type }: Entry) => type === 'lost' || type === 'killed',

@@ -41,8 +41,8 @@ export function mayMissRewrite(history: History, log: RewrittenLog): boolean {
 
 /**
  * Makes the rules about offsets ignore the messages that a truncation or recreation has removed. These messages need
- * not be delivered, and new messages may reuse their offsets.
- * See docs/rules/delivery.md#truncated-log and docs/rules/delivery.md#recreated-topic.
+ * not be delivered, and new messages may reuse their offsets. See
+ * docs/guide/guarantees.md#messages-that-kafka-has-deleted.
  */
 export const messageWasRemovedFromLog = exception(
   (_history, { offset }: EntryOf<'produced'>, { endOffset }: EntryOf<'rewritten'>) => offset >= endOffset,
@@ -52,7 +52,6 @@ export const messageWasRemovedFromLog = exception(
  * Applies to a commit or start position that points into messages that a truncation or recreation has removed. The
  * checker replaces such a position with the offset at which the log was cut. So the stored offset may go back to that
  * offset, and an owner may continue from it.
- * See docs/rules/delivery.md#truncated-log.
  */
 export const positionIsInOldLog = exception((_history, log: RewrittenLog, position: number, atMs: number) =>
   log.isOld(position, atMs),
@@ -65,7 +64,6 @@ export const positionIsInOldLog = exception((_history, log: RewrittenLog, positi
  * `positionIsInOldLog` recognises only offsets up to the group's first unprocessed message. A member can start beyond
  * that: if a rebalance gives it the same partition back, it continues where it was, even while earlier messages are
  * still being processed.
- * See "gets the same partition back" in docs/rules/delivery.md#rebalance-and-shutdown.
  */
 export const ownerStartedInOldLog = exception(
   (_history, { rewrite }: RewrittenLog, { fromMs, position }: Ownership) =>
@@ -76,7 +74,6 @@ export const ownerStartedInOldLog = exception(
  * Applies when, after a truncation, a member commits the stored offset again to keep it from expiring. The checker
  * judges this renewal as if it were the original commit, because the renewal keeps the original leader epoch. So the
  * offset may still point into removed messages, even if the member has since read that far in the new log.
- * See docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalKeepsTruncatedOffset = exception(
   (history, { rewrite }: RewrittenLog, before: Commit, commit: Commit) => {
@@ -92,7 +89,6 @@ export const renewalKeepsTruncatedOffset = exception(
  * Allows a member to move the stored offset back to a truncation point, if that offset was stored by the retry of a
  * commit that was first sent before the truncation, or before the group had read that far in the new log. The retry
  * still points into the removed messages, even if the member has since read that far.
- * See "moves it back" in docs/rules/delivery.md#truncated-log.
  */
 export const retryStoredTruncatedOffset = exception(
   (_history, log: RewrittenLog, { rule, atMs }: Violation) => {
@@ -116,8 +112,8 @@ export const retryStoredTruncatedOffset = exception(
 
 /**
  * Allows skips and repeats after a truncation on old brokers. A member needs leader epochs to detect a truncation, and
- * these brokers do not provide them.
- * See docs/rules/delivery.md#when-a-truncation-goes-undetected.
+ * these brokers do not provide them. A member at offset 100 thus misses the new messages 90 to 99 if the log is cut
+ * back to 90 and then grows to 120. See docs/guide/guarantees.md#changes-that-a-member-cannot-detect.
  */
 export const truncationWithoutLeaderEpochs = exception(
   ({ rules }, { rewrite }: RewrittenLog) => rewrite.cause === 'election' && !hasEpochsAndTopicIds(rules),
@@ -126,8 +122,7 @@ export const truncationWithoutLeaderEpochs = exception(
 /**
  * Allows skips and repeats after a truncation, if an owner may have started at an offset from ZooKeeper that points
  * into the removed messages. Offsets in ZooKeeper have no leader epoch, so the owner cannot detect a truncation that
- * happened before it fetched its first message.
- * See docs/rules/delivery.md#when-a-truncation-goes-undetected.
+ * happened before it fetched its first message. See docs/guide/guarantees.md#changes-that-a-member-cannot-detect.
  */
 export const truncatedOffsetFromZookeeper = exception(
   ({ rules }, log: RewrittenLog) =>
@@ -137,8 +132,8 @@ export const truncatedOffsetFromZookeeper = exception(
 /**
  * Allows skips and repeats after a topic was recreated on brokers without topic ids. Members then miss the recreation,
  * and keep their old offsets. This does not apply to members that use ZooKeeper and are not set up to migrate, because
- * they notice the recreation through a ZooKeeper watch.
- * See docs/rules/delivery.md#how-a-recreation-is-detected.
+ * they notice the recreation through a ZooKeeper watch. See
+ * docs/guide/guarantees.md#changes-that-a-member-cannot-detect.
  */
 export const recreationWithoutTopicIds = exception(
   ({ rules }, { rewrite }: RewrittenLog) =>
@@ -151,7 +146,6 @@ export const recreationWithoutTopicIds = exception(
  * Allows repeats after a topic was recreated on brokers without topic ids, if the owner read the new topic from its
  * position in the old topic. A fetch can return before ZooKeeper's watch event reports the recreation. See
  * `mayMisreadLog` for the rules that this turns off.
- * See docs/rules/delivery.md#recreated-topic.
  */
 export const fetchPrecedesNewsOfRecreation = exception(
   ({ rules }, { rewrite, deliveries, oldDeliveries }: RewrittenLog) => {
@@ -181,7 +175,6 @@ const DELAYS: readonly Fault['kind'][] = ['stall', 'slow', 'silence', 'isolate b
  * Allows a member to commit an offset of a deleted topic to the recreated topic, and allows the resulting skips and
  * repeats. The commit must have been sent within 1.1 s of the recreation, or after a fault that delays requests or
  * isolates a broker. A commit carries no topic id, so the member has to rely on its last check of the topic's id.
- * See "just before a commit" in docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const commitRacesWithRecreation = exception((history, log: RewrittenLog) => {
   const fromMs = log.rewrite.atMs;
@@ -199,7 +192,6 @@ export const commitRacesWithRecreation = exception((history, log: RewrittenLog) 
 /**
  * Allows a member to commit an offset of a deleted topic to Kafka while ZooKeeper restarts, on brokers without topic
  * ids. Only ZooKeeper can then tell the member that the topic was recreated, so the check before the commit fails.
- * See "the topic check fails" in docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const topicCheckFailsWithoutZookeeper = exception(
   (history, log: RewrittenLog) =>
@@ -217,8 +209,8 @@ export const topicCheckFailsWithoutZookeeper = exception(
 
 /**
  * Allows skips and repeats after a topic was recreated, if an owner started at an offset of the old topic that was
- * stored in Kafka before 0.10.2. These brokers keep the offsets of a deleted topic.
- * See docs/rules/delivery.md#how-a-recreation-is-detected.
+ * stored in Kafka before 0.10.2. These brokers keep the offsets of a deleted topic. See
+ * docs/guide/guarantees.md#changes-that-a-member-cannot-detect.
  */
 export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) => {
   const staysInKafka = storeOf(rules) !== 'zookeeper' && !isSince(rules.kafka, '0.10.2');
@@ -229,7 +221,6 @@ export const offsetOutlivesItsTopic = exception(({ rules }, log: RewrittenLog) =
  * Allows repeats after a topic was recreated, if an owner discarded a valid offset of the new topic because that offset
  * equals the owner's last commit in the old topic. Offsets carry no topic id, so the owner cannot tell the two apart.
  * See `mayMisreadLog` for the rules that this turns off.
- * See "equals a member's last commit" in docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrite }: RewrittenLog) => {
   const stored = partition.commits.filter(({ outcome }) => outcome === 'stored');
@@ -254,7 +245,6 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
  * partitions, and only then notices the recreation. Offsets carry no topic id, so the member must assume that the
  * stored offset belongs to the old topic, and discards it although it is valid. The member may then repeat messages,
  * and commit a lower offset.
- * See "before it has noticed" in docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const newOwnerNoticesRecreationLate = exception(
   (history, log: RewrittenLog, { rule, atMs }: Violation) => {
@@ -283,7 +273,6 @@ export const newOwnerNoticesRecreationLate = exception(
  * On KRaft brokers, allows repeats after an owner has found no offset, if the topic was recreated before the group had
  * committed for it in ZooKeeper. No old topic id is stored then, so a new member commits without marking the recreation,
  * and the mark of a member that notices it later discards those offsets.
- * See "before the group's first commit" in docs/rules/delivery.md#how-a-recreation-is-detected.
  */
 export const lateMarkDiscardsNewOffsets = exception(
   (history, { name, ownerships }: PartitionHistory, { rule, atMs }: Violation) => {
@@ -304,8 +293,7 @@ export const lateMarkDiscardsNewOffsets = exception(
 /**
  * Allows a member to skip the first messages of a recreated topic. The stored offsets were deleted with the old topic,
  * and a member that starts later may not notice the recreation. This does not apply to a member that read the old topic,
- * unless it has removed that topic's streams since.
- * See docs/rules/delivery.md#no-stored-offset and docs/rules/delivery.md#how-a-recreation-is-detected.
+ * unless it has removed that topic's streams since. See docs/guide/guarantees.md#settings-that-skip-messages.
  */
 export const newOwnerMissesRecreation = exception(
   (history, { partition, rewrite }: RewrittenLog, { member, atMs }: Skip) => {

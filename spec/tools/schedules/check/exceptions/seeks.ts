@@ -39,7 +39,6 @@ export const commitOnFormerConnection = exception((history, commit: Commit) => {
 /**
  * Applies when a process was suspended during a rebalance, and finishes that rebalance with its old assignment when it
  * resumes. If it then loses the partition without a delivery, and before `owner` releases it, it is not the next owner.
- * See docs/rules/delivery.md#lost-session.
  */
 export const resumedProcessIsNoSuccessor = exception(
   (history, { deliveries }: PartitionHistory, owner: Ownership, other: Ownership) =>

@@ -21,7 +21,6 @@ export const callBeganJustBeforeTimeout = exception(
  * Allows a seek or commit from a loop body to outlast the drain timeout, if the rebalance stopped waiting for that loop
  * body before the timeout. The call then waits for the rebalance to end, and holds nothing up. The drain must have ended
  * during the call, or the body's partition must have been released before the call.
- * See docs/rules/offsets.md#commits-and-seeks-during-a-rebalance.
  */
 export const drainStopsWaitingForCaller = exception(
   (history, { member, origin, atMs }: Call, sinceMs: number) => {

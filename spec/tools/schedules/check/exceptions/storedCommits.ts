@@ -29,7 +29,6 @@ export const realProxyDelayMs = tolerance(({ rules }) => (rules.slackMs > 0 ? CA
 /**
  * Allows `commitOffsets` to resolve without storing its offset, if the member stored a higher offset during the call.
  * Overlapping commits are merged, and only the highest offset is stored.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const higherOffsetStoredDuringCall = exception(
   (_history, { position, storedDuringCall }: RequestedCommit) =>
@@ -39,7 +38,6 @@ export const higherOffsetStoredDuringCall = exception(
 /**
  * Allows `commitOffsets` to resolve without sending a request, if an overlapping call asks for a higher offset that is
  * already stored. The two calls are merged, and an offset that is already stored needs no request.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const overlappingCallStoredHigherOffset = exception(
   (history, { partition, call, position, current = -1 }: RequestedCommit) =>
@@ -58,8 +56,6 @@ export const overlappingCallStoredHigherOffset = exception(
 /**
  * Allows `commitOffsets` to resolve without sending a request, if a late commit becomes due during the call, and asks
  * for a higher offset that is already stored. That happens after a seek back. The two are merged like overlapping calls.
- * See "a commit of its own" in docs/rules/offsets.md#commit-offsets-manually, and
- * docs/rules/offsets.md#overlapping-commits.
  */
 export const lateCommitHasStoredOffset = exception(
   (history, { partition, call, position, current = -1 }: RequestedCommit) =>
@@ -77,7 +73,6 @@ export const lateCommitHasStoredOffset = exception(
 /**
  * Allows `commitOffsets` to resolve without storing its offset, if the member did a seek during the call, and a
  * position from after that seek is stored instead. The later commit wins, even with a lower offset.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const positionAfterSeekReplacesCommit = exception(
   (_history, { partition, call, owner, recordedMs, storedDuringCall, current = -1 }: RequestedCommit) =>
@@ -94,7 +89,6 @@ export const positionAfterSeekReplacesCommit = exception(
  * Allows `commitOffsets` to resolve although a different offset is stored, if the member believes that the requested
  * offset is stored already: it last committed that offset, or read it when it got the partition. The member then sends
  * no request, and so does not notice if another member has committed since, as after a lost session.
- * See docs/rules/offsets.md#commit-offsets-manually.
  */
 export const memberStoredOffsetBefore = exception(
   (_history, commit: RequestedCommit) => lastKnownToCaller(commit)?.offset === commit.position,
@@ -104,7 +98,6 @@ export const memberStoredOffsetBefore = exception(
  * Allows `commitOffsets()` without arguments to store nothing, if the position is below the stored offset and the
  * member did no seek between storing that offset and the call. A member ignores a lower offset, and warns only if the
  * application passed that offset explicitly.
- * See docs/rules/offsets.md#commit-offsets-manually.
  */
 export const positionIsBelowStoredOffset = exception((_history, commit: RequestedCommit) => {
   const { call, position, seek } = commit;
@@ -121,7 +114,6 @@ export const positionIsBelowStoredOffset = exception((_history, commit: Requeste
  * Allows `commitOffsets()` without arguments to store nothing, if the member reports the stored offset as its position,
  * and has done no seek since it got the partition. A message at which it left its loop is then below that offset, as
  * after an uncommitted seek back in an earlier ownership. A member ignores a lower offset.
- * See docs/rules/offsets.md#commit-offsets-manually.
  */
 export const leftMessageIsBelowStoredOffset = exception(
   (_history, { partition, call: { entry }, seek, current }: RequestedCommit) =>
@@ -132,8 +124,6 @@ export const leftMessageIsBelowStoredOffset = exception(
  * Allows `commitOffsets()` without arguments to store nothing, if a rejected seek made the member restart below the
  * stored offset, and the member's position is still below the stored offset. A member commits a lower offset only after
  * a successful seek.
- * See docs/rules/offsets.md#commit-offsets-manually and "the refused seek" in
- * docs/rules/offsets.md#start-at-another-position.
  */
 export const refusedSeekLeavesHigherOffset = exception(
   (history, { partition, call, owner, seek, position, sent, current = -1 }: RequestedCommit) =>
@@ -163,7 +153,6 @@ function lastKnownToCaller({
  * Allows `commitOffsets` to ignore an explicitly passed offset, if the member has logged a warning about an ignored
  * commit for that partition, in this call or an earlier call. A member ignores an offset below the stored offset, and
  * warns only once per partition.
- * See docs/rules/offsets.md#commit-offsets-manually.
  */
 export const commitIgnoredWithWarning = exception(
   (history, { partition, call }: RequestedCommit) =>
@@ -176,7 +165,6 @@ export const commitIgnoredWithWarning = exception(
 /**
  * Allows `commitOffsets` to ignore a position that points into messages that a truncation or recreation has removed.
  * Committing that position would skip the new messages that reuse those offsets.
- * See docs/rules/delivery.md#truncated-log and docs/rules/delivery.md#recreated-topic.
  */
 export const commitOfLostMessages = exception(
   (history, { partition: { name }, call, position }: RequestedCommit) => {
@@ -195,7 +183,6 @@ export const commitOfLostMessages = exception(
 /**
  * Allows `commitOffsets` to ignore a position that the member reached in a recreated topic by continuing at its offset
  * from the old topic. When the member detects the recreation, it discards that position and starts over.
- * See docs/rules/delivery.md#recreated-topic.
  */
 export const commitOfUndetectedRecreation = exception((history, { partition, call }: RequestedCommit) => {
   const { name, ownerships, skips } = partition;
@@ -214,7 +201,6 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
  * application has not asked for it. Members do this to keep Kafka from expiring the offset, or to record a migration in
  * the offset's metadata. The history must show an earlier commit of the same offset that was not refused, and that
  * neither this member nor an earlier owner has overwritten.
- * See docs/rules/offsets.md#offsets-of-quiet-partitions.
  */
 export const renewalRepeatsOffset = exception(
   (history, { commits, ownerships }: PartitionHistory, { member, offset, sentMs }: Commit) => {
@@ -242,7 +228,6 @@ export const renewalRepeatsOffset = exception(
  * Without automatic commits, allows a migrating member to commit -1 although the application has not asked for it. A
  * migration records a mark in the metadata of each partition's offset. If a partition has no offset, the member commits
  * the mark with -1, which all clients read as "no offset".
- * See docs/rules/migrating.md#starting-without-zookeeper.
  */
 export const markWithoutOffset = exception(
   (_history, { offset, isMarked = false }: Commit) => isMarked && offset < 0,
@@ -251,7 +236,6 @@ export const markWithoutOffset = exception(
 /**
  * Without automatic commits, allows a member to commit after a truncation or recreation, although the application has
  * not asked for it. The member lowers a stored offset that points into messages that the brokers have lost.
- * See docs/rules/delivery.md#truncated-log and docs/rules/delivery.md#recreated-topic.
  */
 export const memberMovesLostOffsetBack = exception(
   (history, { partition, sentMs }: Commit) => (history.rewriteOf(partition)?.atMs ?? Infinity) < sentMs,
@@ -274,7 +258,6 @@ export const commitWaitsForPartitions = exception((history, { member, sentMs }: 
 /**
  * Allows a late commit not to be sent, if the member did a seek while it may have waited for another commit, and has
  * then committed a position from after that seek. The later commit wins, even with a lower offset.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const seekReplacesLateCommit = exception(
   (_history, { seeks, commits }: PartitionHistory, owner: Ownership, { fromMs, toMs }: Period) =>
@@ -286,7 +269,6 @@ export const seekReplacesLateCommit = exception(
  * Extends the time for a late commit until the member's earlier calls of `commitOffsets` have ended, and while it sends
  * one commit request after another. A late commit waits behind a commit that is slow, or that is retried because a
  * coordinator refuses it during a rebalance.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const lateCommitWaitsForOthersMs = tolerance((history, { member, fromMs, toMs }: LateCommit) => {
   const pending = callsOf(history).filter(
@@ -301,7 +283,6 @@ export const lateCommitWaitsForOthersMs = tolerance((history, { member, fromMs, 
 /**
  * Allows the requests of a late commit for one commit timeout after the end of a `commitOffsets` call behind which it
  * has waited. The timeout of a commit begins only when it is its turn.
- * See docs/rules/offsets.md#overlapping-commits.
  */
 export const lateCommitWaitedForCall = exception((history, { member, partition, offset, sentMs }: Commit) =>
   lateCommitsOf(history)
@@ -322,7 +303,6 @@ export const lateCommitWaitedForCall = exception((history, { member, partition, 
 /**
  * Allows a late commit to be dropped if its message has outlasted the drain timeout of the rebalance or shutdown that
  * releases the partition. The next owner then repeats the message, even if it is finished before the release is complete.
- * See "still busy" in docs/rules/delivery.md#rebalance-and-shutdown.
  */
 export const lateCommitAfterDrainTimeout = exception(
   (history, { stopMs, toMs }: Ownership, { fromMs }: LateCommit) =>
@@ -332,7 +312,6 @@ export const lateCommitAfterDrainTimeout = exception(
 /**
  * Allows a late commit to be delayed or to fail, up to one session timeout after a fault that can make requests fail.
  * It is a commit like any other, except that the application gets a warning instead of an error.
- * See docs/rules/offsets.md#commit-offsets-manually.
  */
 export const lateCommitMeetsFault = exception((history, { member }: Ownership, { fromMs, toMs }: Period) =>
   hadFaultOrStall(history, member, { fromMs: fromMs - history.rules.sessionMs, toMs }, 'kafka'),
@@ -342,7 +321,6 @@ export const lateCommitMeetsFault = exception((history, { member }: Ownership, {
  * Allows a late commit to be dropped if its member loses the partition before the commit's time is up, and may lose it.
  * That needs no fault of its own, as when the group's leader crashes, or the group is converted back to the classic
  * protocol. A member commits nothing after such a loss.
- * See docs/rules/delivery.md#lost-session.
  */
 export const lateCommitMeetsLoss = exception(
   (history, owner: Ownership, { toMs }: Period) =>
@@ -352,7 +330,6 @@ export const lateCommitMeetsLoss = exception(
 /**
  * Allows a late commit to be dropped if a truncation or recreation has removed its message. Committing that position
  * would skip the new messages that reuse those offsets.
- * See docs/rules/delivery.md#truncated-log and docs/rules/delivery.md#recreated-topic.
  */
 export const lateCommitOfLostMessages = exception(
   (history, { partition, offset }: LateCommit, { toMs }: Period) => {

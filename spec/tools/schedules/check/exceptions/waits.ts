@@ -15,16 +15,12 @@ const LONGEST_FETCH_MS = 2_000;
 /**
  * After a member gets a partition or seeks, allows the first message to wait for any length of time. The member must
  * first call its rebalance listener, and look up the partition's leader and the start position.
- * See docs/rules/brokers.md#finding-leaders.
  */
 export const firstMessageWaitsForLeader = exception(
   (_history, previousDeliveryMs: number | undefined) => previousDeliveryMs === undefined,
 );
 
-/**
- * Allows a message to wait for `maxWaitMs` more if its loop has `minMessages`, because the batch is filling up.
- * See docs/rules/streams.md#let-batches-fill-up.
- */
+/** Allows a message to wait for `maxWaitMs` more if its loop has `minMessages`, because the batch is filling up. */
 export const batchFillsUpMs = tolerance((history, member: string) => history.traitsOf(member)?.fillMs ?? 0);
 
 /**
@@ -37,7 +33,6 @@ const LONGEST_HOLD_MS = 2_000;
  * With manual commits to Kafka, allows a message to wait for up to 2 s while the member has commits in flight. A
  * message is held back while the member renews the partition's stored offset. That renewal may in turn wait for another
  * commit, including the write to ZooKeeper of a dual commit.
- * See docs/rules/offsets.md#committing-through-another-client.
  */
 export const renewalHoldsMessageMs = tolerance((history, member: string, { fromMs, toMs }: Period) => {
   if (history.rules.commits === 'automatic') return 0;
@@ -100,8 +95,7 @@ export const windowIsFetchedAgainMs = tolerance((history, { member, partition }:
 /**
  * Allows a message to wait if its partition was paused, was delayed by `notBefore`, or had no loop reading it. That may
  * have been during the wait or up to 2 s earlier, because a fetch that omits the partition can be in flight for 2 s.
- * See docs/rules/offsets.md#pause-and-resume, docs/rules/streams.md#delays and
- * docs/reference/configuration.md#fetchwaitmaxms.
+ * See docs/reference/configuration.md#fetchwaitmaxms.
  */
 export const applicationWantsNoMessages = exception((history, owner: Ownership, wait: Period) =>
   timesWithoutDelivery(history, owner).some(
@@ -127,7 +121,6 @@ const HARMLESS_TO_FETCHES: readonly Fault['kind'][] = [
 /**
  * Allows a message to wait during a fault of its member or a server, and for one session timeout after it. Fetches then
  * fail or time out, and leaders must be looked up again.
- * See docs/rules/brokers.md#timeouts and docs/rules/brokers.md#finding-leaders.
  */
 export const fetchWaitsAfterFault = exception((history, member: string, { fromMs, toMs }: Period) =>
   history
@@ -139,7 +132,6 @@ export const fetchWaitsAfterFault = exception((history, member: string, { fromMs
  * Allows a message to wait while the member is stuck in a connection attempt because all addresses of a server were
  * bad. Until the attempt times out, the member does not retry an address that gave no answer, even if that address
  * works again.
- * See docs/rules/brokers.md#names-and-addresses.
  */
 export const fetchWaitsForSilentAddress = exception((history, member: string, { fromMs, toMs }: Period) =>
   attemptsWithoutWorkingAddress(history).some(
@@ -173,7 +165,6 @@ export function attemptsWithoutWorkingAddress(history: History): EntryOf<'silent
  * partition's fetches first waits for an idle stream's fetch from the same broker. The faster the loop, the more
  * messages other partitions deliver during that wait. So for the fastest loop, `forEachBatch` with `order: 'none'`, an
  * eighth is enough, which is one fetch's worth of messages.
- * See docs/rules/streams.md#fairness-between-partitions.
  */
 export const littleMemoryAllowsUnevenTurns = exception((history, member: string, share: number) => {
   const { hasLittleMemory = false, loop, order } = history.traitsOf(member) ?? {};

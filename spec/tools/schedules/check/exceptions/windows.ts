@@ -24,8 +24,8 @@ export const stalledProcessEndsWindowLate = exception(
 
 /**
  * Allows a window to end early if a partition of its stream has had an offset reset or a rewritten log before, or if an
- * error has ended its loop as soon as the call was over.
- * See "before an offset reset" in docs/rules/windows.md#when-a-window-begins-and-ends.
+ * error has ended its loop as soon as the call was over. A loop ends its window before it passes on a reset or an
+ * error, so that the function can finish its file first.
  * Limit of the measurement: the history does not show when a loop reaches a reset or an error that is queued behind messages.
  */
 export const windowEndsBeforeNotice = exception(
@@ -65,7 +65,6 @@ function isInUnfinishedDrain(history: History, member: string, atMs: number): bo
 /**
  * Allows a window that is done during a rebalance or shutdown to wait for the last commit of its partition, unless the
  * application has asked for a commit. That commit never comes if the member is killed or loses its session during the drain.
- * See "waits for your function, and commits" in docs/rules/windows.md#rebalances-shutdowns-and-lost-sessions.
  */
 export const windowWaitsForLastCommit = exception(
   (history, owner: Ownership, { isAskedFor, fromMs }: LateCommit) =>
