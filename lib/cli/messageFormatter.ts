@@ -14,7 +14,6 @@ const ESCAPES = new Map([
   ['\\n', '\n'],
   ['\\r', '\r'],
   ['\\t', '\t'],
-  ['\\\\', '\\'],
 ]);
 
 /**
@@ -98,11 +97,24 @@ function literalPart(text: string): Part {
 }
 
 function unescaped(text: string): Buffer {
-  const pieces = text.split(/(\\[nrt\\]|\\x[\da-fA-F]{1,2})/).map((piece, n) => {
-    const plain = n % 2 === 0 ? piece : ESCAPES.get(piece);
-    return plain === undefined ? Buffer.of(Number.parseInt(piece.slice(2), 16)) : Buffer.from(plain);
-  });
-  return Buffer.concat(pieces);
+  // As in kcat, a numeric escape takes all digits that follow.
+  const pieces = text.split(/(\\(?:x[\da-fA-F]+|\d+|.))/su);
+  return Buffer.concat(pieces.map((piece, n) => (n % 2 === 0 ? Buffer.from(piece) : bytesOf(piece))));
+}
+
+/**
+ * Returns the bytes that an escape stands for. It refuses those that kcat reads differently from C and printf: for
+ * example, kcat prints `\e` as "e", reads `\101` as a decimal number, and cuts `\x1ed` to one byte.
+ */
+function bytesOf(escape: string): Buffer {
+  const code = escape.slice(1);
+  if (/^x[\da-fA-F]{1,2}$/.test(code)) return Buffer.of(Number.parseInt(code.slice(1), 16));
+  if (/^0[0-7]{0,2}$/.test(code)) return Buffer.of(Number.parseInt(code, 8));
+  const char = ESCAPES.get(escape) ?? code;
+  if (/\W/.test(char)) return Buffer.from(char);
+  throw usageError(
+    `The escape ${escape} is not supported. Write a backslash as \\\\ and a byte as \\xHH, also each hex digit that follows one`,
+  );
 }
 
 function withControlsEscaped(part: Part): Part {

@@ -28,6 +28,7 @@ it.each([
   [['-K', '\\t', '-Z']],
   [['-c', '2']],
   [['-f', '%t [%p] %o %T 100%% %k(%K) %s(%S) %h\\t\\x41\\n']],
+  [['-f', '\\033[1m\\"%k\\"\\001%s\\n']],
   [['-Z', '-f', '%R%k%s']],
   [['-J']],
 ])('zkconsumer consume prints the same as kcat with %j', async (format) => {

@@ -160,3 +160,32 @@ describe.each([
     expect(print({ json: true }, all)).toBe(asJson(all));
   });
 });
+
+describe.each([
+  ['--format', (escape: string): Values => ({ format: `%k${escape}%s` })],
+  ['--key-delimiter', (escape: string): Values => ({ 'key-delimiter': escape, delimiter: '' })],
+  ['--delimiter', (escape: string): Values => ({ delimiter: escape })],
+])('an escape in %s', (_name, valuesWith) => {
+  const print = (escape: string) =>
+    printed(valuesWith(escape), false, [[{ ...SAMPLE, key: null, value: null }]]);
+
+  it.each([
+    ['\\001', '\u0001'],
+    ['\\033[1m', '\u001b[1m'],
+    ['\\x9\\x00', '\t\0'],
+    ['\\x1e\\x64\\x61ta', '\u001edata'],
+    ['\\t\\r\\n', '\t\r\n'],
+    ['\\"\\ ', '" '],
+    ['C:\\\\new', 'C:\\new'],
+    ['\\', '\\'],
+  ])('prints %s as %j', (escape, expected) => {
+    expect(print(escape)).toBe(expected);
+  });
+
+  it.each(['\\d', '\\e', '\\101', '\\0011', '\\08', '\\x1edata', '\\xg', '\\u0001'])(
+    'is refused: %s',
+    (escape) => {
+      expect(() => print(escape)).toThrow(/The escape \\.* is not supported/);
+    },
+  );
+});
