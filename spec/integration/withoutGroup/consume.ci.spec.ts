@@ -1,4 +1,5 @@
 import { Writable } from 'node:stream';
+import zlib from 'node:zlib';
 
 import type { EmbeddedCluster } from '../../../lib/testing';
 import { startCluster } from '../../support/cluster/startCluster';
@@ -71,6 +72,18 @@ describe.each(['-b', '--zookeeper'])('zkconsumer consume %s without --group', (o
     });
     const { code } = await zkconsumer(`${consume} -p 0 -o beginning -c 3`, { stdout });
     expect([code, writes]).toEqual([0, ['a\nb\nc\n']]);
+  });
+
+  it('decompresses only the message that it prints with -c 1', async () => {
+    for (let n = 0; n < 3; n++)
+      cluster.produce('orders', [{ partition: 2, value: 'x'.repeat(900_000) }], { compression: 'gzip' });
+    const gunzip = jest.spyOn(zlib, 'gunzipSync');
+    try {
+      const { stdout } = await zkconsumer(`${consume} -p 2 -o beginning -c 1 -f %S`);
+      expect([stdout, gunzip.mock.calls.length]).toEqual(['900000', 1]);
+    } finally {
+      gunzip.mockRestore();
+    }
   });
 
   it('prints each topic intact while a write for another one is waiting', async () => {
