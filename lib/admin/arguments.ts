@@ -48,6 +48,10 @@ export function assertMilliseconds(name: string, ms: unknown): void {
   check(typeof ms === 'number' && ms >= 1 && ms <= MAX_INT, name, ms, `milliseconds from 1 to ${MAX_INT}`);
 }
 
+function assertFlag(name: string, value: unknown): void {
+  check(value === undefined || typeof value === 'boolean', name, value, 'true or false');
+}
+
 const OPTIONS = {
   group: (value: unknown) => {
     if (value !== undefined) assertGroup(value);
@@ -57,8 +61,8 @@ const OPTIONS = {
   },
   intervalMs: (value: unknown) => assertMilliseconds('intervalMs', value ?? 1),
   waitMs: (value: unknown) => assertMilliseconds('waitMs', value === undefined ? 1 : value),
-  execute: (value: unknown) =>
-    check(value === undefined || typeof value === 'boolean', 'execute', value, 'true or false'),
+  execute: (value: unknown) => assertFlag('execute', value),
+  skipUnread: (value: unknown) => assertFlag('skipUnread', value),
   topics: (value: unknown) =>
     check(
       value === 'all' || (Array.isArray(value) && value.length > 0),

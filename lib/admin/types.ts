@@ -251,6 +251,8 @@ export interface ResetOptions {
   readonly to: ResetTarget;
   /** True to write the new offsets. By default, the call is a dry run that only returns them. */
   readonly execute?: boolean | undefined;
+  /** True to let a reset to a date skip unread messages. By default, such a reset is refused. */
+  readonly skipUnread?: boolean | undefined;
 }
 
 /** The change of one offset. */
@@ -268,6 +270,13 @@ export interface OffsetChange extends TopicPartition {
   readonly requestedOffset: number;
   /** The number of unread messages after the change. */
   readonly newLag: number;
+  /**
+   * The number of unread messages that the change skips, counted in offsets like the lag. It is 0 in a topic in which
+   * the group had no offsets.
+   */
+  readonly skipped: number;
+  /** Contains `recreated` if the committed offset belongs to a deleted topic of the same name. */
+  readonly marks: readonly PartitionMark[];
 }
 
 /** The planned or executed changes of `resetOffsets` or `importOffsets`. */
@@ -332,11 +341,13 @@ export interface MemberRemoval {
   readonly member: AssignedMember;
 }
 
-/** The result of `deleteGroup`. */
+/** The planned or executed deletion of `deleteGroup`. */
 export interface DeletedGroup {
   /** The name of the group. */
   readonly group: string;
-  /** The stores that the group was deleted from. */
+  /** True if the group was deleted, false for a dry run. */
+  readonly executed: boolean;
+  /** The stores that the group is deleted from. */
   readonly stores: readonly OffsetsStorage[];
 }
 

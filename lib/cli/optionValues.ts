@@ -8,7 +8,7 @@ import { isoDurationMs } from '../config/isoDuration';
 import { usageError, type OptionName } from './options';
 
 const DATE_TIME =
-  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)?)?$/i;
 const SHORT_DURATION = /^(?=.)(?:(\d+)d ?)?(?:(\d+)h ?)?(?:(\d+)m(?:in)? ?)?(?:(\d+(?:\.\d+)?)s)?$/;
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000];
 
@@ -19,12 +19,6 @@ export type Start =
   | { readonly offset: number }
   | { readonly last: number }
   | { readonly timeMs: number };
-
-interface DateTime {
-  readonly date: Date;
-  /** False if the text names no zone, and was read as UTC. */
-  readonly hasZone: boolean;
-}
 
 function invalidValue(name: OptionName, text: string, expected: string): Error {
   return usageError(`--${name}: got ${excerpt(text)}; expected ${expected}`);
@@ -57,7 +51,7 @@ export function hostName(name: OptionName, text: string): string {
   throw invalidValue(name, text, 'one host name or IP address, without http:// and port');
 }
 
-export function dateTime(text: string): DateTime {
+export function dateTime(text: string): Date {
   const parsed = dateIn(text);
   if (parsed !== null) return parsed;
   throw invalidValue(
@@ -126,19 +120,19 @@ export function startPosition(text: string): Start {
  */
 function timeIn(text: string): number {
   if (/^\d+$/.test(text)) return new Date(Number(text)).getTime();
-  return (dateIn(text)?.date ?? new Date(Date.now() - (durationIn(text) ?? Number.NaN))).getTime();
+  return (dateIn(text) ?? new Date(Date.now() - (durationIn(text) ?? Number.NaN))).getTime();
 }
 
 /**
  * Parses a date with an optional time, or returns null. The default time zone is UTC, as in kafka-consumer-groups.sh.
  */
-function dateIn(text: string): DateTime | null {
-  const [, day = '', time = '00:00', zone, zoneHours = '+00', zoneMinutes = '00'] =
+function dateIn(text: string): Date | null {
+  const [, day = '', time = '00:00', zoneHours = '+00', zoneMinutes = '00'] =
     DATE_TIME.exec(text.trim()) ?? [];
   const date = new Date(`${day}T${time}${zoneHours}:${zoneMinutes}`);
   // Check that the day exists, because `Date` would silently turn 30 February into 2 March.
   return day !== '' && !Number.isNaN(date.getTime()) && new Date(day).toISOString().startsWith(day)
-    ? { date, hasZone: zone !== undefined }
+    ? date
     : null;
 }
 

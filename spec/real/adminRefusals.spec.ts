@@ -12,7 +12,13 @@ jest.setTimeout(240_000);
 
 const LIMIT_MS = 90_000;
 const OFFSET = { topic: 't', partition: 0, nextOffset: 0 };
-const COMMANDS = ['describe', 'verify', 'export-offsets', 'delete-group', 'reset-offsets -t t --to-earliest'];
+const COMMANDS = [
+  'describe',
+  'verify',
+  'export-offsets',
+  'delete-group --execute',
+  'reset-offsets -t t --to-earliest',
+];
 
 const serversOf = ({ brokers }: KraftCluster | RealCluster): string =>
   brokers.map(({ host, port }) => `${host}:${port}`).join();

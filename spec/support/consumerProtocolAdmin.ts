@@ -83,7 +83,7 @@ export async function expectCommandsToWork(brokers: readonly BrokerAddress[]): P
   await third.connector.removeMessageStreams(['orders']);
   await page.untilGroup(({ summary }) => summary.unsubscribed.join() === 'orders');
   await third.stop();
-  expect(await run('delete-group')).toMatchObject({ code: 0 });
+  expect(await run('delete-group --execute')).toMatchObject({ code: 0 });
   await page.until('group', ({ exists }) => !exists);
 
   await using away = await join('modern', 'consumer', { 'group.instance.id': 'pod-1' });

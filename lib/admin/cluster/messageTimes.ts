@@ -3,7 +3,7 @@ import { groupBy } from '../../common/groupBy';
 import { orError, orThrow } from '../../common/orError';
 import { keyOf } from '../../common/partitionNames';
 import type { NextOffset } from '../../common/types';
-import { findMessages, type MessageQuestion } from '../../fetch/findMessages';
+import { findMessages, type MessageQuery, type MessageQuestion } from '../../fetch/findMessages';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { FETCH, fetchRequest, type FetchArguments } from '../../kafka/protocol/fetch';
 import { progressOf, type ClusterAccess } from './ClusterAccess';
@@ -15,20 +15,22 @@ import { leaderOf } from './logOffsets';
  */
 export type MessageTime = number | 'no message' | null | ConnectorError;
 
+/** Where to look for a message: at or after `nextOffset`, and before `to` if that is set. */
+type SearchRange = NextOffset & Pick<MessageQuery, 'to'>;
+
 /**
- * Fetches the timestamp of the first message at or after each position. Returns a function that gives the result for a
- * position.
+ * Fetches the timestamp of the first message in each range. Returns a function that gives the result for a range.
  */
 export async function messageTimes(
   access: ClusterAccess,
-  positions: readonly NextOffset[],
-): Promise<(at: NextOffset) => MessageTime> {
-  const placeOf = (at: NextOffset): string => `${keyOf(at)}@${at.nextOffset}`;
+  ranges: readonly SearchRange[],
+): Promise<(at: SearchRange) => MessageTime> {
+  const placeOf = (at: SearchRange): string => `${keyOf(at)}@${at.nextOffset}-${at.to}`;
   const times = new Map<string, MessageTime>();
-  const distinct = new Map(positions.map((at) => [placeOf(at), at]));
+  const distinct = new Map(ranges.map((at) => [placeOf(at), at]));
   const questions = Array.from(distinct, ([place, at]): MessageQuestion => ({
     at,
-    query: { from: at.nextOffset },
+    query: { from: at.nextOffset, ...(at.to !== undefined && { to: at.to }) },
     resolve: (found) => {
       const time = ConnectorError.is(found) ? found : found.time;
       if (time !== 'unfinished') times.set(place, time);
@@ -70,7 +72,7 @@ async function searchAt(
     ...question,
     resolve: (found) => {
       if (ConnectorError.is(found) || found.time !== 'unfinished') question.resolve(found);
-      else open.push({ ...question, query: { from: found.offset } });
+      else open.push({ ...question, query: { ...question.query, from: found.offset } });
     },
   }));
   await findMessages(committed, { ...source, isCommittedOnly: version >= 4 }, report);

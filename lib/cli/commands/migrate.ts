@@ -14,7 +14,7 @@ const DEFAULT_MAX_WAIT = '10m';
 const ROLLBACK_ADVICE =
   'Do not roll the deploy back now. Scala connectors and earlier releases find no offsets in ZooKeeper: they skip messages with ' +
   'auto.offset.reset=largest, and repeat all with smallest. To go back, stop all members, run "export-offsets ' +
-  '--offsets-storage kafka", and give its output to "import-offsets --offsets-storage zookeeper".';
+  '--offsets-storage kafka", and give its output to "import-offsets --offsets-storage zookeeper --execute".';
 
 const STORE_NAMES = {
   zookeeper: 'in ZooKeeper',

@@ -77,7 +77,7 @@ export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | '
     if (!isAhead && !(await nodes.hasOldMembers())) return 'finished';
     const other = isAhead
       ? 'To continue from the offsets in ZooKeeper instead, run "delete-group ' +
-        '--offsets-storage kafka"; any messages that these members skipped then stay unread'
+        '--offsets-storage kafka --execute"; any messages that these members skipped then stay unread'
       : 'To stay in ZooKeeper, see "Going back after finish" in docs/reference/migrating.md';
     throw blocked(
       `the migration of ${name} was finished, but members have used ZooKeeper since then. Stop them. To continue from ` +

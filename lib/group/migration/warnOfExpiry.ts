@@ -42,6 +42,7 @@ function warningFor(group: string): string {
   return (
     `group ${excerpt(group)} once had members at the coordinator, so Kafka will delete its offsets when ` +
     'offsets.retention.minutes have passed since the last one left, even if this connector keeps committing. To prevent ' +
-    'that, stop the group, and run "zkconsumer export-offsets", "delete-group" and "import-offsets", each with --offsets-storage kafka'
+    'that, stop the group, and run "zkconsumer export-offsets", "delete-group --execute" and "import-offsets --execute", ' +
+    'each with --offsets-storage kafka'
   );
 }

@@ -86,7 +86,7 @@ describe('with offsets only in Kafka, on KRaft', () => {
     'dual.commit.enabled': false,
   } as const;
 
-  it.each(['delete-offsets -t t --execute', 'delete-group --offsets-storage kafka'])(
+  it.each(['delete-offsets -t t --execute', 'delete-group --offsets-storage kafka --execute'])(
     'lets "largest" start at the end after %s',
     async (line) => {
       await using cluster = await startCluster({ kafka: '4' });

@@ -63,7 +63,7 @@ it('zkconsumer names the missing permission for a group that the brokers do not 
   });
   cluster.failNextRequest({ api: 'DescribeGroups', errorCode: 'GROUP_AUTHORIZATION_FAILED', times: 100 });
   const reset = 'reset-offsets -t orders --to-earliest';
-  for (const command of ['describe', 'verify', 'export-offsets', 'delete-group', reset]) {
+  for (const command of ['describe', 'verify', 'export-offsets', 'delete-group --execute', reset]) {
     expect(await zkconsumer(`${command} ${brokers} -G g`)).toMatchObject({
       code: 1,
       stderr: containing('needs Describe permission for the group'),
@@ -106,7 +106,7 @@ it('zkconsumer fits its tables to the terminal width without truncating names or
 });
 
 it('import-offsets reads standard input, and warns if the offsets belong to another group', async () => {
-  const command = `import-offsets ${zookeeper} -G copy --offsets-storage zookeeper --from-file -`;
+  const command = `import-offsets ${zookeeper} -G copy --offsets-storage zookeeper --from-file - --execute`;
   const stdin = Readable.from([Buffer.from('billing,orders,0,1\n')]);
   expect(await zkconsumer(command, { stdin })).toMatchObject({
     code: 0,

@@ -370,7 +370,7 @@ it('escapes control characters in names, and keeps all other text', async () => 
   const table = await run('groups');
   expect(columnsOf(table, 'GROUP')).toEqual(['größe"<b>\\u001b[2J\\u009b\\u000a\\u202e']);
   const others = await Promise.all(
-    ['describe', 'verify', 'delete-group'].map((command) => run(command, '-G', name)),
+    [['describe'], ['verify'], ['delete-group', '--execute']].map((command) => run(...command, '-G', name)),
   );
   for (const { stdout, stderr } of [json, table, ...others]) expect(stdout + stderr).toMatch(/^[ -~öß\n]+$/);
 });

@@ -364,7 +364,7 @@ describe('finish', () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
-    await group.run('delete-group --offsets-storage kafka');
+    await group.run('delete-group --offsets-storage kafka --execute');
     expect(group.inKafka).toEqual([]);
     await group.admin.finishMigration('g');
     expect([group.inKafka, group.nodes]).toEqual([['5 migration:finished', '5 migration:finished'], []]);

@@ -90,7 +90,7 @@ describe('after the switch', () => {
       stderr: containing('offsets.storage (--offsets-storage) is ignored'),
     });
     // Where Kafka has none, the copy counts.
-    await group.run('delete-group --offsets-storage kafka');
+    await group.run('delete-group --offsets-storage kafka --execute');
     expect((await group.run('export-offsets')).stdout).toBe('t,0,7\nt,1,5\n');
   });
 
@@ -162,7 +162,7 @@ describe('after the switch', () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
-    expect((await group.run('delete-group')).stdout).toBe('Deleted g from ZooKeeper and Kafka.\n');
+    expect((await group.run('delete-group --execute')).stdout).toBe('Deleted g from ZooKeeper and Kafka.\n');
     expect([group.nodes, group.inKafka]).toEqual([[], []]);
   });
 });

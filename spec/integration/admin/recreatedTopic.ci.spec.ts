@@ -86,7 +86,7 @@ describe.each(['3.9', '4'] as const)('on Kafka %s, after a group has read 5 mess
     recreate(5);
     for (const [target, reason] of [
       ['--shift-by -2', 'belong to an earlier topic'],
-      ['--to-datetime 2020-01-01T03:00', 'it would skip unread messages'],
+      ['--to-datetime 2020-01-01T03:00', 'would skip 3 unread messages'],
       ['--to-offset 9', 'beyond the end'],
     ] as const) {
       const result = await run(`reset-offsets -t t ${target} --execute`);

@@ -13,9 +13,9 @@ const REWIND = { topics: ['t'], to: 'earliest', execute: true } as const;
 it.each([
   ['reset-offsets -t TOPIC --to-earliest --execute', 'zookeeper'],
   ['reset-offsets -t TOPIC --to-earliest --execute', 'kafka'],
-  ['import-offsets --from-file -', 'zookeeper'],
+  ['import-offsets --from-file - --execute', 'zookeeper'],
   ['delete-offsets -t TOPIC --execute', 'kafka'],
-  ['delete-group', 'kafka'],
+  ['delete-group --execute', 'kafka'],
   ['consume -t TOPIC -e --execute', 'zookeeper'],
   ['consume -t TOPIC -c 1 --execute', 'kafka'],
 ] as const)(
@@ -36,7 +36,7 @@ it.each([
 );
 
 describe('for a ZooKeeper group with leftover offsets in Kafka', () => {
-  it.each(['delete-group', 'delete-offsets -t TOPIC --execute'])(
+  it.each(['delete-group --execute', 'delete-offsets -t TOPIC --execute'])(
     '%s says how to keep the offsets in ZooKeeper',
     async (command) => {
       await using cluster = await startCluster({ kafka: '3.9' });
@@ -61,7 +61,7 @@ describe('for a ZooKeeper group with leftover offsets in Kafka', () => {
     await using group = await AdminGroup.on(cluster);
     await group.commit([2, 2, 2], 'kafka');
     await group.commit([9, 9, 9], 'zookeeper');
-    expect(await group.run('delete-group')).toMatchObject({
+    expect(await group.run('delete-group --execute')).toMatchObject({
       code: 0,
       stderr: withKeywords('import-offsets … --offsets-storage with the store that its members commit to'),
     });
@@ -192,7 +192,7 @@ describe('with -b alone on KRaft brokers', () => {
       code: 0,
       stderr: withKeywords('Warning … ZooKeeper was not checked … --zookeeper'),
     });
-    expect(await run('delete-group -G g')).toMatchObject({
+    expect(await run('delete-group -G g --execute')).toMatchObject({
       code: 0,
       stderr: withKeywords('Warning … only stores its offsets in Kafka … --zookeeper … also deletes'),
     });

@@ -124,8 +124,13 @@ it('an import warns that Kafka will delete the offsets, unless the group returns
   await trial.leaveBacklog(COORDINATOR);
   const { stdout } = await trial.command('export-offsets --offsets-storage kafka');
   const importTo = async (store: string): Promise<string> =>
-    (await trial.command(`import-offsets --offsets-storage ${store} --from-file -`, undefined, stdout))
-      .stderr;
+    (
+      await trial.command(
+        `import-offsets --offsets-storage ${store} --from-file - --execute`,
+        undefined,
+        stdout,
+      )
+    ).stderr;
   expect(await importTo('kafka')).toMatch(/if the group stays stopped.*Kafka will delete/);
   expect(await importTo('zookeeper')).not.toContain('Kafka will delete');
   expect(await trial.read({})).toEqual({ values: ['backlog'], log: [] });

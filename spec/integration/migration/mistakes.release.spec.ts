@@ -314,7 +314,7 @@ describe('an old member that has run after finish', () => {
 
   it.concurrent.each([
     ['migrate finish', 'finished', ['0:5', '0:6', '1:5', '1:6']],
-    ['delete-group --offsets-storage kafka', 'zookeeper', ['0:6', '1:6']],
+    ['delete-group --offsets-storage kafka --execute', 'zookeeper', ['0:6', '1:6']],
   ])('otherwise leaves the choice to the operator: %s', async (cure, phase, expected) => {
     await using cluster = await startCluster();
     await using group = await finishedGroup(cluster);

@@ -122,7 +122,11 @@ describe('a group with a backlog that restarts', () => {
       'export-offsets --offsets-storage zookeeper',
       NO_CHROOT['zookeeper.connect'],
     );
-    await trial.command('import-offsets --offsets-storage zookeeper --from-file -', undefined, stdout);
+    await trial.command(
+      'import-offsets --offsets-storage zookeeper --from-file - --execute',
+      undefined,
+      stdout,
+    );
     expect(await trial.read(ZOOKEEPER)).toEqual(CONTINUES);
   });
 

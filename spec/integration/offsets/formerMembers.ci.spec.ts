@@ -52,7 +52,11 @@ describe('a connector that stores offsets in Kafka without being a member there'
     });
     await using former = await start(group, settings);
     await waitFor(() => former.warnings.length > 0, { description: 'the warning' });
-    expect(former.warnings).toEqual([withKeywords(`group "g" once had members … ${EXPIRY} … delete-group`)]);
+    expect(former.warnings).toEqual([
+      withKeywords(
+        `group "g" once had members … ${EXPIRY} … delete-group --execute … import-offsets --execute`,
+      ),
+    ]);
     expect(fresh.warnings).toEqual([]);
   });
 
@@ -83,7 +87,7 @@ describe('reset-offsets and import-offsets', () => {
     );
     await admin.importOffsets('g', [{ topic: 't', partition: 0, nextOffset: 1 }]);
     expect(warn.mock.calls.join()).toMatch(warning);
-    await group.run('delete-group --offsets-storage kafka');
+    await group.run('delete-group --offsets-storage kafka --execute');
     const after = await group.run(`${RESET} --offsets-storage kafka`);
     expect([after.code, group.inKafka]).toEqual([0, ['0', '0']]);
     expect(after.stderr).not.toContain(EXPIRY);

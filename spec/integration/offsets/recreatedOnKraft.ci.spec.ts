@@ -113,7 +113,7 @@ describe('the admin tools, after such a recreation,', () => {
     await expect(reset).rejects.toThrow('belong to an earlier topic');
   });
 
-  it('export the old offsets with a warning, and an import makes them valid, as for a copy of the log', async () => {
+  it('export the old offsets with a warning, and an import with skipUnread makes them valid, as for a copy of the log', async () => {
     const warn = jest.fn();
     const admin = new GroupAdmin(
       { 'zookeeper.connect': cluster.zookeeperConnect, 'bootstrap.servers': cluster.bootstrapServers },
@@ -121,7 +121,8 @@ describe('the admin tools, after such a recreation,', () => {
     );
     const offsets = await admin.exportOffsets(group.name);
     expect(warn.mock.calls.map(([text]: unknown[]) => text)).toEqual([containing('has another id')]);
-    await admin.importOffsets(group.name, offsets, { execute: true });
+    await expect(admin.importOffsets(group.name, offsets)).rejects.toThrow('created again');
+    await admin.importOffsets(group.name, offsets, { skipUnread: true });
     await admin.exportOffsets(group.name);
     expect(warn).toHaveBeenCalledTimes(1);
     expect(await topic.readBy(group.join(IN_ZOOKEEPER))).toEqual(['c', 'd']);

@@ -111,7 +111,7 @@ export class SettingsTrial implements AsyncDisposable {
   async follow(warning: string): Promise<void> {
     if (!warning.includes('"A stopped group"')) return;
     const { stdout } = await this.command('export-offsets --offsets-storage zookeeper');
-    await this.command('import-offsets --offsets-storage kafka --from-file -', undefined, stdout);
+    await this.command('import-offsets --offsets-storage kafka --from-file - --execute', undefined, stdout);
   }
 
   untilLogged({ log }: Run, pattern: RegExp): Promise<string> {

@@ -95,7 +95,7 @@ describe.each([
     expect(await zkconsumer(`delete-offsets ${group} -t old --execute`)).toMatchObject({ code: 0 });
     expect((await zkconsumer(`export-offsets ${group}`)).stdout).toBe('');
     const stdin = Readable.from([Buffer.from(stdout)]);
-    const { stderr } = await zkconsumer(`import-offsets ${group} --from-file -`, { stdin });
+    const { stderr } = await zkconsumer(`import-offsets ${group} --from-file - --execute`, { stdin });
     expect(stderr).toContain('Wrote 2 offsets');
     expect(stderr).not.toContain('unknown columns');
     expect((await zkconsumer(`export-offsets ${group}`)).stdout).toBe('old,0,1\nold,1,1\n');

@@ -82,7 +82,7 @@ function itMatchesForCoordinatorGroups(): void {
     await zkconsumer(`reset-offsets ${address} --group managed --all-topics --by-duration 1d --execute`);
     const stopped = await tablesOf(address, 'managed');
     expect(stopped).toMatchObject({ ours: stopped.theirs, lags: ['10', '20', '30'] });
-    expect(await zkconsumer(`delete-group ${address} --group managed`)).toMatchObject({ code: 0 });
+    expect(await zkconsumer(`delete-group ${address} --group managed --execute`)).toMatchObject({ code: 0 });
     expect(await zkconsumer(`describe ${address} --group managed`)).toMatchObject({
       stderr: containing('GROUP_NOT_FOUND'),
     });
