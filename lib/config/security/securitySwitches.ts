@@ -77,9 +77,11 @@ function zookeeperProblems(
   outcomes: ReadonlyMap<string, PlaceholderOutcome>,
 ): string[] {
   if (given.has('zookeeper.ssl.client.enable')) return [];
-  // A store whose placeholder cannot be resolved is a line of a template that was left unfilled.
+  // A store whose placeholder cannot be resolved is probably an unfilled line of a template. Only a password makes it
+  // too risky to assume that.
+  const hasPassword = given.has('zookeeper.auth');
   const store = ZOOKEEPER_STORES.find(
-    (name) => switchedOff.has(name) && outcomes.get(name)?.problem === undefined,
+    (name) => switchedOff.has(name) && (hasPassword || outcomes.get(name)?.problem === undefined),
   );
   if (store === undefined) return [];
   const wrong = `is missing, so ${store} is not used, and everything would be sent to ZooKeeper unencrypted`;

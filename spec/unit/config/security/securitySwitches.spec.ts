@@ -66,17 +66,22 @@ describe.each(['zookeeper.ssl.truststore.location', 'zookeeper.ssl.keystore.loca
     ]);
   });
 
+  const unfilled = {
+    [store]: '${env:NO_SUCH_STORE}',
+    'config.providers': 'env',
+    'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+  };
+
+  it('is refused beside a password, even if its placeholder is not filled', () => {
+    expect(problemsOf({ ...unfilled, 'zookeeper.auth': 'digest:alice:secret' })).toEqual([
+      withKeywords('zookeeper.ssl.client.enable: is missing'),
+    ]);
+  });
+
   it.each<[string, GivenSettings]>([
     ['TLS is turned off on purpose', { 'zookeeper.ssl.client.enable': 'false' }],
     ['it is left blank', { [store]: ' ' }],
-    [
-      'its placeholder is not filled',
-      {
-        [store]: '${env:NO_SUCH_STORE}',
-        'config.providers': 'env',
-        'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
-      },
-    ],
+    ['its placeholder is not filled', unfilled],
     ['ZooKeeper is not used', COORDINATOR],
   ])('is accepted if %s', (_, others) => {
     expect(resolve({ ...settings, ...others }).zookeeper.tls).toBeUndefined();
