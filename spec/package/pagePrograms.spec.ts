@@ -272,8 +272,8 @@ describe('the programs on the pages', () => {
     });
   });
 
-  it('run the work in threads, if they are from the guide to processing', async () => {
-    const blocks = await blocksOf('docs/guide/processing.md');
+  it('run the work in threads, if they are from the page on worker threads', async () => {
+    const blocks = await blocksOf('docs/reference/threads.md');
     const at = blocks.findIndex((code) => code.includes('forEachInThread('));
     const [loop = '', work = ''] = blocks.slice(at);
     const start = `import { ZookeeperConsumerConnector } from 'zookeeper-consumer-connector';

@@ -31,6 +31,7 @@ interface Cut {
  *
  * A cut assumes that the block is proportional to the size. But it may come from a fixed cost per call, or from other
  * code. So if much smaller batches block about as long, the cut is undone, and such blocks are tolerated for a while.
+ * A member without a group has no session to lose, so its batches are never cut.
  */
 export class BlockLimit {
   readonly #times: { readonly dangerousMs: number };

@@ -12,7 +12,7 @@ import { ThreadLoop } from './ThreadLoop';
 /**
  * Like `stream.forEach` with a concurrency of 1, but the message handler runs in a worker thread. The handler may
  * compute for minutes without delaying heartbeats. Each call has its own thread, so several streams can use several
- * cores. The thread exits when the call ends.
+ * cores. The thread exits when the call ends, and both the call and `shutdown()` wait for that.
  *
  * ```ts
  * await forEachInThread(stream, new URL('./work.mjs', import.meta.url), { retries: 3 });
@@ -20,6 +20,16 @@ import { ThreadLoop } from './ThreadLoop';
  * // work.mjs
  * export default function (message, { signal, attempt }) {}
  * ```
+ *
+ * After a pause, a seek, a rebalance or a lost session, the thread finishes at most its current message. A periodic
+ * commit may leave out messages that have only just finished, but the commit of a rebalance or shutdown includes them.
+ *
+ * What the thread prints reaches the process's stdout and stderr even while it computes. If their reader falls behind,
+ * the loop waits. The tracing channel `zookeeper-consumer-connector:work` does not report the thread's calls.
+ *
+ * A thread that dies between two messages is replaced, with a warning. A failed load of the module uses up no attempt of
+ * a message, and reaches neither `retryDelayMs` nor `onFailure`. Loading counts as processing time for STREAM_STALLED,
+ * but a rebalance, a shutdown or `signal` does not wait for it.
  *
  * @param stream - a stream without decoders. The handler gets Buffers, and decodes them itself
  * @param module - the path or file URL of a module whose default export is the message handler

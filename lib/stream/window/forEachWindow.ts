@@ -18,8 +18,18 @@ import { WindowLoop } from './WindowLoop';
  * }, { periodMs: 3_600_000 });
  * ```
  *
- * A window begins with its first message. A rebalance or a shutdown ends it early, and waits for the call. Until the
- * call has ended, a seek in one of the window's partitions rejects with STREAM_BUSY.
+ * A window begins with its first message, so a period without messages has none. It ends with its period, even while
+ * the stream is paused. It ends earlier at `until`, at an abort of the loop's `signal`, at a shutdown, and when one of
+ * its partitions is revoked or lost. It also ends before an offset reset, an error of a partition, or
+ * `consumer.timeout.ms`. Its reader always sees a normal end, and such an error rejects the loop only after the call.
+ *
+ * The stream delivers nothing while the call finishes a window. Until the call has ended, a seek in one of the window's
+ * partitions rejects with STREAM_BUSY. A call that fails, also with WINDOW_UNFINISHED, is logged and counted in
+ * `failed-call-total`.
+ *
+ * The call's `signal` is aborted at the drain timeout or a lost session, but not by the loop's `signal`. The call's
+ * result is then ignored, even an error. When it has ended, the loop goes on, and all the window's messages come again,
+ * even those of partitions that the member has kept.
  *
  * @param options - needs `periodMs`, `until` or both
  * @throws ConnectorError WINDOW_UNFINISHED if a call resolves although its window was not read exactly once to its
