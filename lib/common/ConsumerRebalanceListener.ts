@@ -15,7 +15,8 @@ export interface PartitionOwner {
  *
  * The rebalance waits for each callback, but for at most `rebalance.drain.timeout.ms`, because the other members of the
  * group are waiting too. If a callback throws, the rebalance attempt fails, and the next attempt calls the callback
- * again, as in the Scala client.
+ * again, as in the Scala client. A callback that takes longer keeps running in the background. If it then seeks a
+ * partition that has moved, the `seek` rejects with NOT_OWNED, which is harmless.
  *
  * In a cooperative rebalance, the callbacks receive only the partitions that this member gives up or gains, and a
  * callback is skipped if there are none. The member's other partitions keep delivering messages.
@@ -24,7 +25,8 @@ export interface ConsumerRebalanceListener {
   /**
    * Called before this member releases its partitions. Fetching has stopped, and with `auto.commit.enable`, the
    * connector has tried to commit the offsets. No other member owns the partitions yet, so `commitOffsets` can still
-   * commit offsets.
+   * commit offsets. But while a commit or seek from outside the listener is waiting for the rebalance, the rebalance
+   * does not wait for this callback, which may then finish after its partitions have moved.
    *
    * The callback runs in every rebalance that changes something. In a ZooKeeper group, it is skipped if the rebalance
    * was caused by a topic that this member does not consume, and this member's partitions stay the same.
@@ -46,7 +48,8 @@ export interface ConsumerRebalanceListener {
    * - In a ZooKeeper group with the strategy `range`: all partitions of this member's topics.
    * - In a ZooKeeper group with the strategy `roundrobin`: all partitions of the group's topics.
    * - In a coordinator group: only this member's partitions, because the member does not know the rest.
-   * - Without a group: only the partitions that are being started.
+   * - Without a group: only the partitions that are being started, which may be none. Such a connector rebalances when
+   *   it starts, and when partitions appear or disappear.
    *
    * @param consumerId - the consumer id of this member
    * @param all - the assignment, as a map from topic to partition to owner

@@ -68,7 +68,11 @@ export class GroupLeader {
     );
   }
 
-  /** Returns true if this member is the leader, and the topics' partitions have changed since it assigned them. */
+  /**
+   * Returns true if this member is the leader, and the topics' partitions have changed since it assigned them. A static
+   * member's restart causes no rebalance, so partitions that were added meanwhile may go unnoticed until this check
+   * runs, up to `metadata.max.age.ms` after the member is back.
+   */
   async mustAssignAgain(): Promise<boolean> {
     const assigned = this.#assigned;
     if (assigned === null) return false;

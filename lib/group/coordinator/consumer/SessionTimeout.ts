@@ -40,7 +40,8 @@ type Send = (
 
 /**
  * Determines the session timeout of a KIP-848 group. Heartbeat responses do not include it, so this class reads the
- * relevant settings with DescribeConfigs, and uses the smallest known value.
+ * relevant settings with DescribeConfigs, and uses the smallest known value. The member stops delivering when its
+ * heartbeats have failed for that long. Java and librdkafka members keep delivering, even beside the next owner.
  */
 export class SessionTimeout {
   readonly #context: Pick<Context, 'config' | 'logger'>;
