@@ -30,7 +30,13 @@ export interface RegisteredMember extends Registration, Creation {
   readonly isLive: boolean;
 }
 
-/** Reads and writes the registrations of the group's members, below `/consumers/[group]/ids`. */
+/**
+ * Reads and writes the registrations of the group's members, below `/consumers/[group]/ids`.
+ *
+ * A rebalance reads only this member's registration and those that have changed, or all of them after a reconnect.
+ * Scala members read them all each time. So in an idle group with one topic and three partitions per member, a join or
+ * leave costs each member at most 45 requests. Commits, repeated attempts and further topics add to that.
+ */
 export class ConsumerRegistry {
   readonly announcements: Announcements;
   readonly #session: ZookeeperSession;
