@@ -33,8 +33,13 @@ const BY_START = Symbol('start');
  * Runs ZooKeeper servers and Kafka brokers inside this process, on free ports of 127.0.0.1. The servers speak the real
  * protocols, so any client can connect. Nothing is stored on disk, and only Node is required.
  *
- * TLS, SASL, transactions, quotas, compaction and log retention are not supported. The replicas of a partition share
- * one log, so they never lag. Only a broker that was cut off with `isolateBroker` serves an outdated copy.
+ * The ZooKeeper servers support sessions, ephemeral and sequential znodes, watches, transactions, ACLs and the common
+ * four-letter commands, such as `ruok`, `srvr` and `mntr`, but not `gtmk` or `dirs`. The brokers support their release's
+ * requests for metadata, producing, fetching, offsets and consumer groups. Up to Kafka 3.9, they convert between message
+ * formats, and register in ZooKeeper, so Kafka's ZooKeeper-based tools can manage their topics.
+ *
+ * TLS, SASL, Kafka transactions, quotas, compaction and log retention are not supported. The replicas of a partition
+ * share one log, so they never lag. Only a broker that was cut off with `isolateBroker` serves an outdated copy.
  *
  * Each method reports all of its invalid arguments in a single error. After `stop`, the methods throw an Error. The
  * server addresses, `operations` and `network.connections()` can still be read.
@@ -116,7 +121,10 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * Deletes a topic. Its znodes are also deleted by the time the call returns. A new topic of the same name gets a
-   * different topic id, and its offsets and leader epochs start at 0.
+   * different topic id, and its offsets and leader epochs start at 0. From Kafka 0.10.2 on, the topic's committed
+   * offsets in Kafka are deleted too.
+   *
+   * This method always works. With Kafka 0.10.2 or earlier, Kafka's own tools need delete.topic.enable=true.
    * @throws TypeError for invalid arguments, RangeError for an unknown topic
    */
   deleteTopic(name: string): void {
@@ -143,7 +151,15 @@ export class EmbeddedCluster implements AsyncDisposable {
   /**
    * Simulates an unclean leader election: the given broker becomes the leader, and the log is truncated at `endOffset`.
    * The messages from that offset on are lost, and new messages reuse their offsets. The broker may be any running
-   * replica, including the current leader.
+   * replica, including the current leader. The offset must lie between two batches, and each call of `produce` starts a
+   * new batch.
+   *
+   * ```ts
+   * cluster.produce('orders', ['a', 'b']);
+   * cluster.produce('orders', ['lost']);
+   * cluster.electUncleanLeader('orders', 0, 2, 2); // broker 2 leads partition 0, whose log now ends at offset 2
+   * cluster.produce('orders', ['c']); // gets the offset of 'lost'
+   * ```
    * @throws TypeError for invalid arguments, RangeError for an unknown partition or broker, for a broker that is not a
    *   running replica, and for an offset outside the log or inside a batch
    */
@@ -195,7 +211,8 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * Stops a broker. Its connections are reset, and other brokers take over as leaders of its partitions. Does nothing
-   * if the broker is already stopped.
+   * if the broker is already stopped. A stopped server refuses connections, but parallel tests cannot take its port,
+   * which has been tested only on Linux.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker
    */
   stopBroker(id: number): Promise<void> {
@@ -215,7 +232,8 @@ export class EmbeddedCluster implements AsyncDisposable {
   /**
    * Cuts a broker off from the rest of the cluster, but not from clients. The other brokers consider it dead and take
    * over its partitions and groups. The isolated broker stops coordinating those groups. But it still acts as the
-   * leader of its partitions, and serves the metadata and logs that it had at the time of the call.
+   * leader of its partitions, and serves the metadata and logs that it had at the time of the call. Unlike a real
+   * broker, it acknowledges produced messages even with acks=all, and loses them at `restoreBroker`.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
    */
   isolateBroker(id: number): void {
@@ -224,7 +242,8 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * Makes a broker respond as if it had just started and had not heard from the controller yet, so that it knows no
-   * brokers and no topics. The other brokers do not notice, and the broker still coordinates its groups.
+   * brokers and no topics. The other brokers do not notice, and the broker still coordinates its groups. Unlike a
+   * real broker, it refuses offset commits for the topics that it has forgotten.
    * @throws TypeError for invalid arguments, RangeError for an unknown broker, Error if the broker is not running
    */
   clearMetadata(id: number, options: ClearMetadataOptions = {}): void {
@@ -287,7 +306,7 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * Returns the data of a znode and all its descendants as text, keyed by path. The map is empty if the znode does not
-   * exist.
+   * exist. Paths include the `chroot`, here and in `operations`.
    * @throws TypeError for an invalid path
    */
   znodes(path = '/'): ReadonlyMap<string, string> {
@@ -316,6 +335,12 @@ export class EmbeddedCluster implements AsyncDisposable {
 
   /**
    * Returns the offsets that a group has committed to its coordinator, by topic and partition.
+   *
+   * As on real brokers, these offsets expire after offsets.retention.minutes, which usually count from the last commit.
+   * From Kafka 3.9 on, they do not expire while a member subscribes to their topic, and with the classic protocol, the
+   * time starts when the last member leaves. A retention time in the commit (OffsetCommit versions 2 to 4) overrides the
+   * setting. The brokers compare with `Date.now()` every offsets.retention.check.interval.ms, even as Kafka 0.8, whose
+   * real brokers ignore that setting. Offsets in ZooKeeper never expire.
    * @throws TypeError for an invalid name
    */
   committedOffsets(group: string): ReadonlyMap<string, ReadonlyMap<number, StoredOffset>> {

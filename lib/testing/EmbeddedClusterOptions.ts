@@ -16,7 +16,14 @@ export interface EmbeddedBrokerAddress extends EmbeddedServerAddress {
   readonly id: number;
 }
 
-/** Broker settings, named as in server.properties. A name that embedded brokers do not know causes an error. */
+/**
+ * Broker settings, named as in server.properties. A name that embedded brokers do not know causes an error, and some
+ * known ones, such as log.retention.hours, have no effect.
+ *
+ * For Kafka 4's group protocol, the brokers know the settings for its session timeout and heartbeat interval,
+ * group.consumer.assignors, group.consumer.max.size, group.consumer.migration.policy and
+ * group.coordinator.rebalance.protocols.
+ */
 export type EmbeddedBrokerProperties = Readonly<Record<string, string>>;
 
 /** Options of `EmbeddedCluster.start`. */
@@ -27,7 +34,8 @@ export interface EmbeddedClusterOptions {
    *
    * The ZooKeeper servers imitate 3.4.6, or 3.8.4 with Kafka 3.9 and later. Kafka 4 brokers do not register in
    * ZooKeeper. With '4', a consumer that joins its group through ZooKeeper therefore needs bootstrap.servers to find
-   * the brokers.
+   * the brokers. Like real Kafka 4 brokers, they accept only message format 2, and refuse a timestamp that is more than
+   * an hour in the future, unless you raise log.message.timestamp.after.max.ms.
    */
   readonly kafka?: Generation | undefined;
   /** Number of brokers. Their ids start at 1. With 0, the cluster consists of ZooKeeper only. Default 1. */
@@ -76,7 +84,7 @@ export interface EmbeddedZookeeperProperties {
 
 /** Options for a new topic. */
 export interface EmbeddedTopicOptions {
-  /** Number of partitions. Default 1. */
+  /** Number of partitions, at most 10,000. Default 1. */
   readonly partitions?: number | undefined;
   /** Number of replicas of each partition (the replication factor). Default 1. */
   readonly replicas?: number | undefined;

@@ -145,9 +145,9 @@ describe('the programs on the pages', () => {
     }
   });
 
-  it('read from the cluster that the first program in the reference on testing starts', async () => {
+  it('read from the cluster that the last program in the guide to testing starts', async () => {
     const file = 'server.mjs';
-    const [server = ''] = await blocksOf('docs/reference/testing.md');
+    const server = (await blocksOf('docs/guide/testing.md')).at(-1) ?? '';
     await writeFile(path.join(folder, file), server);
     await using node = new NodeProcess([file], folder);
     await node.untilPrinted('bootstrap.servers:');
@@ -287,7 +287,8 @@ describe('the programs on the pages', () => {
 
   it("pass as tests in Node's runner, if they are from the guide to testing", async () => {
     const file = path.join(folder, 'orders.test.mjs');
-    await writeFile(file, (await blocksOf('docs/guide/testing.md')).join('\n'));
+    const tests = (await blocksOf('docs/guide/testing.md')).filter((code) => /^test\(/m.test(code));
+    await writeFile(file, tests.join('\n'));
     expect(await run(process.execPath, ['--test', '--test-reporter=tap', file], folder)).toContain(
       '# pass 3',
     );

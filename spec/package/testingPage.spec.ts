@@ -27,13 +27,13 @@ const TSCONFIG = {
   include: ['*.ts'],
 };
 
-describe('the test that docs/reference/testing.md shows', () => {
+describe('the test for jest that docs/guide/testing.md shows', () => {
   let folder: string;
 
   beforeAll(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'page-'));
     await unpackInto(folder);
-    const page = await readFile(path.join(ROOT, 'docs/reference/testing.md'), 'utf8');
+    const page = await readFile(path.join(ROOT, 'docs/guide/testing.md'), 'utf8');
     const blocks = Array.from(page.matchAll(/^```ts\n(.*?)^```$/gms), ([, code = '']) => code);
     const tests = blocks.filter((code) => code.includes("\ntest('"));
     expect(tests).toHaveLength(1);

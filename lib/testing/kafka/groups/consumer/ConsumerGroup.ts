@@ -42,6 +42,8 @@ export interface ConsumerGroupOptions {
  * - With more members than partitions, `uniform` leaves the partitions with their owners when a member joins (see
  *   assignors.ts).
  * - ConsumerGroupDescribe also lists the partitions that a member still has to release.
+ * - By default, a group's assignment is computed at most once a second.
+ * - With group.consumer.migration.policy=disabled, a classic member cannot join. Here it can.
  */
 export class ConsumerGroup {
   readonly type = 'consumer';
