@@ -37,7 +37,8 @@ export class WantedPartitions {
    * Returns the existing partitions that the connector should consume.
    *
    * @param held - the partitions being consumed now. They are kept if the brokers refuse to describe their topic.
-   * @throws ConnectorError BROKER_ERROR at the start, if the brokers refuse access to a topic that is subscribed to by name
+   * @throws ConnectorError BROKER_ERROR at the start, if the brokers refuse access to a topic that is subscribed to
+   *   by name
    */
   async find(held: readonly TopicPartition[]): Promise<TopicPartition[]> {
     const { logger, signal } = this.#context;
