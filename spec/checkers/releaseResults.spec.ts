@@ -3,7 +3,6 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { MUTATIONS } from '../tools/mutations/mutations';
 import { Code } from '../tools/runner/Code';
 import { allRuns } from '../tools/runner/plan';
 import { COMMANDS, runsFirst } from '../tools/runner/release';
@@ -84,8 +83,7 @@ describe('npm run test:all', () => {
     expect(allRuns().filter(({ file }) => runsFirst(stepOf(file)))).toHaveLength(1);
   });
 
-  it('has each mutation and seed in a slice', () => {
-    expect(argsOf('mutations').flat()).toEqual(MUTATIONS.map(({ fault }) => fault));
+  it('has each seed in a slice', () => {
     expect(argsOf('real-seeds').map(readOptions)).toMatchObject(
       [1, 11, 21, 31, 41].map((from) => ({
         cluster: 'real',

@@ -3,7 +3,7 @@ import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-import { edited, type Edit } from '../../tools/mutations/mutation';
+import { edited, type Edit } from '../../support/Edit';
 
 const ROOT = path.resolve(__dirname, '../../..');
 /** The files that the command needs. */

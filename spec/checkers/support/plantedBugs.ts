@@ -1,4 +1,4 @@
-import type { Edit } from '../../tools/mutations/mutation';
+import type { Edit } from '../../support/Edit';
 
 /** A realistic bug in a decoder. */
 export interface PlantedBug {

@@ -10,9 +10,6 @@ export const SET_ACL = { 'zookeeper.set.acl': true } as const;
 /** Longer than a test may take, for failures that must not wait for the timeout. */
 export const ENDLESS_WAIT = { 'zookeeper.connection.timeout.ms': 3_600_000 };
 
-/** The first start downloads the jars, which may take longer than `npm run mutations` allows by default. */
-const START_LIMIT_MS = 600_000;
-
 /** The server of the current tests, and the settings of its user "app". `useServer` sets them. */
 export let server: SecuredZookeeper;
 export let login: Partial<ConnectorConfig>;
@@ -22,6 +19,6 @@ export function useServer(options: SecuredZookeeperOptions): void {
   beforeAll(async () => {
     server = await SecuredZookeeper.start({ login: DIGEST_USERS, ...options });
     login = { ...(await server.login(digestEntry('app'))), ...SET_ACL };
-  }, START_LIMIT_MS);
+  });
   afterAll(() => server[Symbol.asyncDispose]());
 }

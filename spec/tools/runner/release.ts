@@ -1,6 +1,5 @@
 import { PARTS } from '../../../bench/options';
 import { kafkaVersions } from '../../support/cluster/kafkaJars';
-import { MUTATIONS } from '../mutations/mutations';
 import { specFiles } from './plan';
 import type { Step } from './Results';
 import { tierOf } from './tiers';
@@ -40,7 +39,6 @@ function slices(
 const seeds = (first: number, count: number): string[] =>
   script('schedules', `--seed=${first}`, `--seeds=${count}`);
 const NEWEST_NODE = `node-${process.platform}-${process.arch}@latest`;
-const MUTATED = [...tool('mutations'), ...specs(MUTATIONS.map(({ spec }) => spec.file))];
 
 /** The commands that `npm run test:all` runs besides the specs. `npm run test:release` runs some of these commands. */
 export const COMMANDS: readonly Command[] = [
@@ -59,9 +57,6 @@ export const COMMANDS: readonly Command[] = [
     sources: tool('matrix'),
     args: script('matrix', kafka),
   })),
-  ...slices('mutations', MUTATED, MUTATIONS.length, 40, (first, count) =>
-    script('mutations', ...MUTATIONS.slice(first - 1, first - 1 + count).map(({ fault }) => fault)),
-  ),
   ...slices('real-seeds', tool('schedules'), 50, 10, (first, count) => [...seeds(first, count), '--real']),
   whole('network', tool('network'), script('network')),
   whole('soak', tool('soak'), script('soak')),

@@ -4,7 +4,7 @@ import path from 'node:path';
 
 import { build, type Plugin } from 'esbuild';
 
-import { edited, type Edit } from '../../mutations/mutation';
+import { edited, type Edit } from '../../../support/Edit';
 
 export const ROOT = path.resolve(__dirname, '../../../..');
 

@@ -1,5 +1,4 @@
-import type { Edit } from '../../mutations/mutation';
-import { MUTATIONS } from '../../mutations/mutations';
+import type { Edit } from '../../../support/Edit';
 import type { Rule } from '../check/Violation';
 
 /** A bug that is put into the package on purpose, to show that the schedules (test runs with random faults) find it. */
@@ -34,24 +33,36 @@ const END_OFFSETS = 'lib/stream/EndOffsets.ts';
 const EMPTY_STREAMS = 'lib/consumption/EmptyStreams.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
 
-function editsOf(fault: string): readonly Edit[] {
-  const mutation = MUTATIONS.find((one) => one.fault === fault);
-  if (mutation === undefined) throw new Error(`There is no mutation "${fault}"`);
-  return mutation.edits;
-}
-
 export const DEFECTS: readonly Defect[] = [
   {
     name: 'claim not rolled back',
     searchFrom: 5,
     rule: 'claims are rolled back',
-    edits: editsOf('a claim that fails because of a conflict is not rolled back'),
+    edits: [{ file: OWNERSHIP, find: 'await this.release().catch(() => undefined);', replace: '' }],
   },
   {
     name: 'offsets read before the claim',
     searchFrom: 35,
     rule: 'nothing is repeated',
-    edits: editsOf('a rebalance reads the offsets before it claims'),
+    edits: [
+      {
+        file: LISTENER,
+        find: 'const claim = await this.#writeOwnerNodes(attempt, plan);',
+        replace:
+          'attempt.early = await attempt.member.offsets.store.read(plan.mine, attempt.signal);\n' +
+          '    const claim = await this.#writeOwnerNodes(attempt, plan);',
+      },
+      {
+        file: LISTENER,
+        find: 'lease: member.session.lease,',
+        replace: 'early: attempt.early, lease: member.session.lease,',
+      },
+      {
+        file: 'lib/group/Handover.ts',
+        find: 'readPositions(claim, partitions, ended)',
+        replace: 'Promise.resolve(claim.early ?? readPositions(claim, partitions, ended))',
+      },
+    ],
   },
   {
     name: 'delivery after a lost session',
@@ -141,7 +152,13 @@ export const DEFECTS: readonly Defect[] = [
     name: 'no drain',
     searchFrom: 4,
     rule: 'nothing is repeated',
-    edits: editsOf('a rebalance does not wait for the message being processed'),
+    edits: [
+      {
+        file: 'lib/consumption/Streams.ts',
+        find: 'Promise.all(streams.map((stream) => stream.drained(isStopped)));',
+        replace: 'Promise.resolve();',
+      },
+    ],
   },
   {
     name: 'lost trigger',
@@ -186,7 +203,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'commit past an unfinished message',
     rule: 'only processed messages are committed',
-    edits: editsOf('forEach commits past unfinished messages'),
+    edits: [{ file: PARTITION_WORK, find: ': this.#oldest.offset);', replace: ': this.#nextOffset);' }],
   },
   {
     name: 'position not validated',

@@ -5,8 +5,8 @@ import { mkdir, mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
 
 import type { ClusterKind } from '../../../support/cluster/clusterKinds';
+import type { Edit } from '../../../support/Edit';
 import { withDeadline } from '../../../support/waitFor';
-import type { Edit } from '../../mutations/mutation';
 import type { Job, Result } from '../play/serveSeeds';
 import { bundle, ROOT } from './bundle';
 
