@@ -9,28 +9,27 @@ import { copyInto } from '../compression/copies';
  * How keys, values and headers are handed to the application:
  *
  * - `views`: as views of the original buffer. This mode is for buffers whose contents never change.
- * - `windows`: the original buffer is copied in blocks, called windows, and the application gets views of those blocks.
+ * - `blocks`: the original buffer is copied in blocks, and the application gets views of those blocks.
  *   This mode is for buffers that will be reused.
  * - `copies`: each field is copied separately. This mode is for buffers that must be freed once they stop counting
  *   towards the memory limit, because a single view would keep the whole buffer in memory.
  */
-export type Sharing = 'views' | 'windows' | 'copies';
+export type Sharing = 'views' | 'blocks' | 'copies';
 
 /**
- * The size of the blocks ("windows") in which fetched bytes are copied for the application. Smaller blocks would need
+ * The size of the blocks in which fetched bytes are copied for the application. Smaller blocks would need
  * more ArrayBuffers, each of which takes time to create and collect. Larger blocks would be allocated with mmap, which
  * causes a page fault for every 4 KiB.
  */
-const WINDOW_BYTES = 64 * 1024;
+const BLOCK_BYTES = 64 * 1024;
 /**
- * The largest key or value for which a new window is started. A window is a block copied from the fetch buffer, and the
- * application gets views of that block. If a larger key or value does not fit into the current window, it is copied
- * separately.
+ * The largest key or value for which a new block is copied. If a larger key or value does not fit into the current
+ * block, it is copied separately.
  *
- * The limit avoids wasted copying. A new window begins at the start of the key or value, so it repeats the bytes that
- * were already at the end of the old window.
+ * The limit avoids wasted copying. A new block begins at the start of the key or value, so it repeats the bytes that
+ * were already at the end of the old block.
  */
-const MAX_FIELD_IN_WINDOW = WINDOW_BYTES / 8;
+const MAX_FIELD_IN_BLOCK = BLOCK_BYTES / 8;
 /** Fields up to this size are copied byte by byte, which is faster than creating the view that a native copy needs. */
 const MAX_LOOP_BYTES = 40;
 const EMPTY = Buffer.alloc(0);
@@ -60,7 +59,7 @@ export class SetBytes {
    * in `bytes` gives the position in this memory.
    */
   #shared: ArrayBufferLike;
-  /** If the application detaches a window, its length becomes 0, so that the next key or value starts a new one. */
+  /** If the application detaches a block, its length becomes 0, so that the next key or value starts a new one. */
   #sharedBytes: Buffer = EMPTY;
   #sharedFrom = -1;
   #shift: number;
@@ -133,11 +132,11 @@ export class SetBytes {
   }
 
   /**
-   * Lets go of the last window. Fetched bytes often wait long enough for this object to reach V8's old generation.
-   * There it would keep the window alive until a full garbage collection, even after it has become garbage itself.
+   * Lets go of the last block. Fetched bytes often wait long enough for this object to reach V8's old generation.
+   * There it would keep the block alive until a full garbage collection, even after it has become garbage itself.
    */
-  dropWindow(): void {
-    if (this.sharing !== 'windows') return;
+  dropBlock(): void {
+    if (this.sharing !== 'blocks') return;
     this.#shared = this.#buffer;
     this.#sharedBytes = EMPTY;
     this.#sharedFrom = -1;
@@ -145,7 +144,7 @@ export class SetBytes {
 
   /**
    * Makes `#shared` cover the key or value at position `at`, so that the application can get it as a view of `#shared`.
-   * In the mode `windows`, this copies a new block out of `bytes`. Returns false if the key or value must be copied
+   * In the mode `blocks`, this copies a new block out of `bytes`. Returns false if the key or value must be copied
    * separately instead.
    */
   #shareFrom(at: number, sizeBytes: number): boolean {
@@ -155,13 +154,13 @@ export class SetBytes {
       this.#sharedFrom = 0;
       return true;
     }
-    if (this.sharing === 'copies' || sizeBytes > MAX_FIELD_IN_WINDOW) return false;
-    const window = this.#copy(at, Math.min(WINDOW_BYTES, this.bytes.length - at));
-    this.#shared = window.buffer;
+    if (this.sharing === 'copies' || sizeBytes > MAX_FIELD_IN_BLOCK) return false;
+    const block = this.#copy(at, Math.min(BLOCK_BYTES, this.bytes.length - at));
+    this.#shared = block.buffer;
     markAsUntransferable(this.#shared);
-    this.#shift = window.byteOffset - at;
+    this.#shift = block.byteOffset - at;
     this.#sharedFrom = at;
-    this.#sharedBytes = window;
+    this.#sharedBytes = block;
     return true;
   }
 

@@ -262,11 +262,11 @@ describe('MessageCursor', () => {
     const cursor = new MessageCursor(set, 0, 'orders', 3, { isBorrowed: true });
     cursor.advance();
     const { source } = cursor;
-    const window = new WeakRef(cursor.value?.buffer ?? set);
+    const block = new WeakRef(cursor.value?.buffer ?? set);
     while (cursor.advance());
     await collectGarbage();
 
-    expect(window.deref()).toBeUndefined();
+    expect(block.deref()).toBeUndefined();
     expect(source.bytes).toBe(set);
   });
 });
