@@ -706,7 +706,8 @@ export interface ConnectorConfig {
 
   /**
    * A file with this client's private key and certificate. In a PEM file, the client's certificate must come
-   * first, followed by those of its issuers.
+   * first, followed by those of its issuers. If a JKS or PKCS12 file has several keys, the client tries up to
+   * eight of them until the server accepts one.
    * - Allowed: the path of a JKS, PKCS12 or PEM file
    * - Default: none
    */

@@ -73,6 +73,7 @@ const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2';
 function javaKeyPairs(input: SecurityInput, file: StoreFile): KeyPair[] {
   const store = openStore(input, file);
   if (!store || isRefused(input, 'ssl.key.password')) return [];
+  // Skip keys whose certificate has expired or is not for clients. If that leaves none, use the first key anyway.
   const suitable = store.keys.filter(({ certificate }) => !certificate || isForClientAuth(certificate));
   const [stored = store.keys[0], ...spare] = suitable.slice(0, MAX_KEYS);
   if (!stored) {

@@ -8,6 +8,7 @@ import { readProblem } from '../readProblem';
 import { isPem } from './pem';
 import { addProblem, isForBrokers, type SecurityInput } from './securityInput';
 
+/** The size limit of a key store or trust store, 4 MiB. */
 const MAX_FILE_BYTES = 4 << 20;
 
 /** The client's key and certificate chain, as PEM. */

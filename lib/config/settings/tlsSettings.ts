@@ -66,7 +66,7 @@ export const TLS_SETTINGS = {
     default: 'none',
     expected: 'the path of a JKS, PKCS12 or PEM file',
     problem: pathProblem,
-    doc: "A file with this client's private key and certificate. In a PEM file, the client's certificate must come first, followed by those of its issuers.",
+    doc: "A file with this client's private key and certificate. In a PEM file, the client's certificate must come first, followed by those of its issuers. If a JKS or PKCS12 file has several keys, the client tries up to eight of them until the server accepts one.",
     source: 'org.apache.kafka.common.config.SslConfigs',
   },
   'ssl.keystore.password': {

@@ -8,7 +8,8 @@ interface Waiting {
 }
 
 /**
- * Runs the npm package `kerberos` in a child process. The process ends when the last connection that used it closes.
+ * Runs the npm package `kerberos` in a child process, which appears as `kerberos-login` in the process list. The
+ * process ends when the last connection that used it closes.
  *
  * A child process is needed for two reasons. First, the package takes its keytab and ticket cache only from environment
  * variables. In the application's process, all clients would have to share one keytab, and worker threads could not set

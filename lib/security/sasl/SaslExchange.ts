@@ -6,7 +6,7 @@ export interface SaslLogin {
   readonly mechanism: string;
   /**
    * Starts a login. It is called for each new connection, and again whenever the login of a connection is about to
-   * expire.
+   * expire. If it throws, the login fails.
    */
   exchange(context: SaslContext): SaslExchange;
 }
@@ -24,8 +24,8 @@ export interface SaslContext {
 /** The client's side of one SASL login. */
 export interface SaslExchange {
   /**
-   * Returns the next token to send, or null when the login is complete. If this method throws, the login fails. The
-   * error's message is reported, so it must not contain a secret.
+   * Returns the next token to send, or null when the login is complete. The login fails if this method throws, or takes
+   * longer than both `socket.timeout.ms` and 10 s. The error's message is reported, so it must not contain a secret.
    *
    * @param challenge - the server's response to the previous token, or null on the first call
    */

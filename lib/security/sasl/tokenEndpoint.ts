@@ -72,6 +72,10 @@ interface Failure {
   readonly isRetriable: boolean;
 }
 
+/**
+ * Requests a token. It retries after a network error, or the HTTP status 408, 429 or 5xx. Other failures, such as an
+ * untrusted certificate, would only happen again.
+ */
 async function fetchToken(endpoint: TokenEndpoint, needed: AbortSignal): Promise<OAuthToken> {
   // The error message omits the URL's query string, which may contain a secret.
   const failed = (problem: string): Error =>

@@ -1,11 +1,15 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 
+/** The maximum number of entries in a store. Each certificate of a chain counts as one. */
 export const MAX_ENTRIES = 2000;
 
 /** The content of a JKS or PKCS12 file. */
 export interface JavaStore {
   readonly certificates: readonly X509Certificate[];
-  /** The certificates that are trusted if the file is used as a trust store. */
+  /**
+   * The certificates that are trusted if the file is used as a trust store. As in Java, these are each
+   * `trustedCertEntry`, and the first certificate of each `PrivateKeyEntry`.
+   */
   readonly trusted: readonly X509Certificate[];
   readonly keys: readonly StoredKey[];
   /**
