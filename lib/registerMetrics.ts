@@ -93,7 +93,8 @@ function readingOf(source: Source): Figures {
 /**
  * Adds the metrics of a connector to a prom-client registry, until the connector is shut down. The metrics are named
  * `kafka_consumer_records_lag_max` and so on, and have the labels `group` and `consumer_id`.
- * `kafka_consumer_topic_records_lag` also has the label `topic`. Several connectors can share a registry.
+ * `kafka_consumer_topic_records_lag` also has the label `topic`, and a series for each topic in which the member owns
+ * a partition. Several connectors can share a registry.
  *
  * @throws ConnectorError CONFIG_INVALID (wrong arguments)
  */

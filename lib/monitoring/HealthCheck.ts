@@ -133,12 +133,16 @@ export class HealthCheck {
     return hint === undefined ? advice : `So far, ${hint.problem}; ${hint.advice}.`;
   }
 
+  /** Allows for another member's drain, unless the servers are unreachable or refuse this member. */
   #thresholdOf({ code, thresholdMs = PROBLEMS[code].thresholdMs }: Symptom): number {
     const waitsForDrain = code === 'NO_OWNER' || code === 'REBALANCE_FAILED';
     return thresholdMs + (waitsForDrain ? orderlyWaitMs(this.#rebalanceError, this.#context.config) : 0);
   }
 
-  /** Returns the code, and advice that names the likely cause if a rebalance at the coordinator is waiting without an error. */
+  /**
+   * Returns the code, and advice that names the likely cause if a rebalance at the coordinator is waiting without an
+   * error. That is a crashed member, although this member cannot tell it from one that is only slow to rejoin.
+   */
   #withJoinAdvice(code: Symptom['code']): Pick<Symptom, 'code' | 'advice'> {
     const isWaiting = this.#isCoordinated && this.#isRebalancing && this.#rebalanceError === null;
     return isWaiting ? { code, advice: `${JOIN_ADVICE} ${PROBLEMS[code].advice}` } : { code };

@@ -1,7 +1,4 @@
-/**
- * The name and meaning of each metric. Rates are per second, and cover the last 30 seconds. Averages and maxima of
- * times and fetch sizes cover the 30 seconds up to the latest measurement (see `Meter`).
- */
+/** The name and meaning of each metric. */
 export const METRICS = {
   'records-lag-max': 'The largest number of unread messages in an owned partition.',
   'records-lag-sum': 'The unread messages in all owned partitions.',
@@ -48,6 +45,12 @@ export const METRICS = {
 /**
  * The metrics of a connector. docs/reference/monitoring.md explains them, and says which ones the Java consumer also
  * has.
+ *
+ * Rates are per second, and cover the last 30 s. Averages and maxima of times and fetch sizes cover the 30 s up to the
+ * latest measurement, so they keep their values between rare events such as rebalances. They start at 0, and unlike in
+ * Java are never NaN. A rebalance does not count if its `rebalance:finished` event has `changed: false`.
+ *
+ * After your first call of `metrics()`, the lag is refreshed every few seconds even for a stream that is stuck or paused.
  *
  * @interface
  */

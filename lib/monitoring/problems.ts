@@ -3,7 +3,16 @@ import type { ConnectorError } from '../common/errors';
 import type { MigrationPhase } from '../common/events';
 import type { TopicPartition } from '../common/types';
 
-/** The kinds of problems. docs/reference/monitoring.md says when each is reported. */
+/**
+ * The kinds of problems. docs/reference/monitoring.md says when each is reported, with these exceptions:
+ *
+ * - `STREAM_STALLED` comes at once if a stream loses its partitions for exceeding `max.poll.interval.ms`.
+ * - If new loops keep failing at a message, `STREAM_STALLED` lasts until that message or its window is processed, or
+ *   its partition is paused, sought or given up. It also ends after 30 s without a failure, or after twice the time
+ *   between the last two failures, if that is longer. A window that a rebalance interrupts has not failed.
+ * - `NO_TOPIC` can take 30 s longer to appear or clear if the metadata comes from the brokers, as in a coordinator group.
+ * - `NO_SESSION` clears only when the member has rejoined, which slow work can delay by `rebalance.drain.timeout.ms`.
+ */
 export type HealthProblemCode =
   | 'NOT_RUNNING'
   | 'NO_SESSION'
@@ -35,7 +44,10 @@ export interface HealthProblem {
   readonly partitions: readonly TopicPartition[];
 }
 
-/** The result of `connector.health()`. */
+/**
+ * The result of `connector.health()`. After the first call, a member of a ZooKeeper group lists the group's owner znodes
+ * every few seconds, which adds a little load on ZooKeeper.
+ */
 export interface Health {
   /** True if there are no problems. */
   readonly ok: boolean;
