@@ -14,6 +14,10 @@ const NO_CHROOTS = [CONSUMERS_PATH, '/brokers', '/zookeeper'];
 /**
  * Warns if the brokers use a chroot that `zookeeper.connect` lacks. Call it if no broker is registered at the session's
  * path. Resolves with whether such a chroot is known, and never rejects.
+ *
+ * With `bootstrap.servers`, only a chroot that holds the brokers' cluster id counts, so that hosted brokers can be used
+ * with a ZooKeeper of one's own. So there is no warning if the member may not read that id, or if the brokers have
+ * written none, because they have always run on KRaft or are older than Kafka 0.10.1.
  */
 export async function warnOfChroot(
   { config, logger }: Context,

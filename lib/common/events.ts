@@ -19,7 +19,7 @@ export type RebalanceTrigger =
   | 'migration' // The phase of a migration changed.
   | 'interval'; // The periodic check of the assignment, or a retry of a rebalance listener that failed late.
 
-/** How far a group has moved from ZooKeeper to the coordinator. docs/rules/migrating.md explains each phase. */
+/** How far a group has moved from ZooKeeper to the coordinator. See docs/reference/migrating.md. */
 export type MigrationPhase =
   | 'zookeeper'
   | 'preparing'
@@ -118,7 +118,11 @@ export interface ConnectorEvents {
     /** The partitions that were dropped. */
     readonly partitions: readonly TopicPartition[];
   };
-  /** These offsets have been stored by an automatic or a manual commit. */
+  /**
+   * These offsets have been stored by an automatic or a manual commit. The event can follow `partitions:lost`, because
+   * a member still commits its finished work if ZooKeeper turns out to have kept its session. It is not emitted when a
+   * member only renews an offset, so that Kafka does not expire it.
+   */
   'offsets:committed': {
     /** The stored offsets. Each is the offset of the next message to read. */
     readonly offsets: readonly NextOffset[];
@@ -139,6 +143,8 @@ export interface ConnectorEvents {
    * The partition's log was truncated, for example by an unclean leader election. Some messages that this group has
    * already read no longer exist. The position moves back from the offset `from` to the offset `to`, where the old and
    * the new log diverge. With `auto.offset.reset=none`, the partition stops with `partition:failed` instead.
+   * From then on, `commitOffsets` ignores the offsets of the lost messages, and one that is already stored is moved
+   * back.
    */
   'partition:truncated': TopicPartition & {
     /** The position before the truncation was detected. */
@@ -146,7 +152,10 @@ export interface ConnectorEvents {
     /** The offset at which reading continues. */
     readonly to: number;
   };
-  /** The topic was deleted and created again. It is read from its first message, unless `auto.offset.reset` is `none`. */
+  /**
+   * The topic was deleted and created again. It is read from its first message, unless `auto.offset.reset` is `none`.
+   * Before Kafka 3.1, some of its messages can be repeated.
+   */
   'topic:recreated': {
     /** The name of the topic. */
     readonly topic: string;

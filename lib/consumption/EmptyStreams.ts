@@ -17,6 +17,8 @@ const SESSIONS_PER_CRASH = 1.5;
  * Decides when a loop with `until` may end although its stream has no partitions. That is right for a spare stream or a
  * surplus member. But it would report success with nothing read if the topic is missing, or if a crashed member still
  * has the partitions.
+ *
+ * The member knows only its own session timeout, so the loop can end too early if the crashed member's was longer.
  */
 export class EmptyStreams {
   /**

@@ -57,7 +57,8 @@ type IsDue = (partition: PartitionTopicInfo, found: FoundOffset) => boolean;
  * Kafka has no conditional commit, and the application may commit through another client, such as a transactional
  * producer. If such a commit came between the renewal's read and its write, the renewal would undo it. To prevent that,
  * no message of the partition is processed from the read until the write has ended. The exception is a slow
- * coordinator: a waiting message is then delivered anyway (see `MAX_HOLD_MS`).
+ * coordinator: a waiting message is then delivered anyway (see `MAX_HOLD_MS`). Such a renewal can overwrite a newer
+ * commit of the other client, so that a restart repeats messages.
  */
 export class Renewals {
   readonly #context: Context;

@@ -35,6 +35,9 @@ interface SentFetch {
  * - The fetch does not open a fetch session. The broker would keep that session, and we would never learn its id.
  * - The fetch may wait for the whole of `fetch.wait.max.ms`, and connecting is clearly faster than the rest of that wait.
  * - The fetcher has not used up its cancellations (see `BURST`).
+ *
+ * A cancellation causes no warning or event, and the fetch's other partitions lose and repeat nothing. If the new
+ * connection fails, for example because the password has changed, they stop as after any lost connection.
  */
 export class FetchCanceller {
   readonly #partitions: FetcherPartitions;

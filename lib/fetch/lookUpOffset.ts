@@ -56,6 +56,9 @@ export function lookUpOffset<P extends TopicPartition>(
  * The fallback is needed because ListOffsets can find nothing although a matching message exists. The broker searches
  * only the first log segment that seems new enough. Compaction may have emptied that segment, or its matching messages
  * may lie before the log start offset. When ListOffsets does find an offset, the offset is correct.
+ *
+ * The fallback is skipped if the last message is older than the wanted time, so it can miss messages whose timestamps
+ * are out of order. That is rarer with Kafka 3.0 and later, which can report the largest timestamp.
  */
 class TimeSearch<P extends TopicPartition> {
   readonly #at: P;

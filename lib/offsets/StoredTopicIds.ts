@@ -23,6 +23,10 @@ const PENDING_MARK = 1n << 64n;
  * - `topic_id` marks a recreation: all offsets that were written before this znode are outdated. Its value is never
  *   compared with the brokers' id, because release 1 leaves it unchanged if the topic is recreated again while the group
  *   is stopped.
+ *
+ * If release 1 has written a mark, no `id` can be added, because the write would invalidate the offsets. A recreation
+ * while the group is stopped then goes unnoticed. The cure is to run `export-offsets`, `delete-offsets --execute` for
+ * the topic, and `import-offsets --execute`.
  */
 export class StoredTopicIds {
   readonly #session: ZookeeperSession;

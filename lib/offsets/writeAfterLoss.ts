@@ -19,6 +19,7 @@ export type WriteAfterLoss = (positions: readonly LastPosition[]) => Promise<Rea
 /**
  * Returns a function that stores offsets in ZooKeeper through a lost session. Without a lease, nothing that the member
  * knew still counts, so every condition is checked again. In any doubt the offset is dropped, which only repeats messages.
+ * The same goes for offsets that miss the caller's short time limit, as with hundreds of partitions on a slow network.
  */
 export function writeAfterLoss(session: LostSession, group: string, cluster: Cluster): WriteAfterLoss {
   const paths = new GroupPaths(group);

@@ -51,6 +51,9 @@ export interface HeartbeatOptions {
  *    session timeout is at least two ticks. So the follower has reported A before it receives B.
  * 3. The follower forwards reports and requests in order. So the leader had the report of A when it answered B.
  *
+ * With `observerMasterPort`, an observer's reports take one more hop, through a follower. The lease is then safe only
+ * if the session timeout is at least four ticks.
+ *
  * A blocked event loop delays both timers and responses. So if the timer for the next heartbeat is likely to be late,
  * that heartbeat is sent immediately. As a result, the application can repeatedly block the event loop for up to a
  * sixth of the session timeout without losing the session.
