@@ -4,7 +4,11 @@ import { shownValue } from './shownValue';
 import type { NextOffset, TopicPartition } from './types';
 import { rightNames, wrongArguments } from './wrongArguments';
 
-/** The steps of a rebalance, in order. */
+/**
+ * The steps of a rebalance, in order. A step that has nothing to do is skipped. A coordinator group has no step `claim`,
+ * and its `assign` includes the wait for the other members to join. A cooperative rebalance there begins with `assign`,
+ * and may report a step twice.
+ */
 export type RebalanceStep =
   'stop-fetchers' | 'commit' | 'release' | 'assign' | 'claim' | 'read-offsets' | 'start-fetchers';
 
@@ -93,7 +97,7 @@ export interface ConnectorEvents {
     readonly durationMs: number;
     /** The partitions that the member owns now. */
     readonly owned: readonly TopicPartition[];
-    /** False if the rebalance found nothing to change. */
+    /** False only if a check found nothing to do. It can be true although the member has the same partitions. */
     readonly changed: boolean;
   };
   /** A rebalance attempt has failed. Another attempt follows. */
@@ -105,14 +109,18 @@ export interface ConnectorEvents {
     /** The delay before the next attempt, in milliseconds. A change in the group may end the delay early. */
     readonly retryInMs: number;
   };
-  /** The member has released these partitions in an orderly way, during a rebalance or a shutdown. */
+  /**
+   * The member has released these partitions in an orderly way, during a rebalance or a shutdown. The event can name a
+   * partition that no other event has announced, as after a shutdown during a rebalance.
+   */
   'partitions:released': {
     /** The partitions that were released. */
     readonly partitions: readonly TopicPartition[];
   };
   /**
-   * The member has dropped these partitions before it could commit them, for example because its session was lost or
-   * the topic was recreated.
+   * The member has dropped these partitions before it could commit them. Usually its session was lost. Otherwise
+   * someone has deleted a partition's owner znode, the cluster was replaced, the topic was recreated while a member
+   * uses `group.protocol=consumer`, or the rebalance of `removeMessageStreams` has failed `rebalance.max.retries` times.
    */
   'partitions:lost': {
     /** The partitions that were dropped. */
@@ -124,7 +132,10 @@ export interface ConnectorEvents {
    * member only renews an offset, so that Kafka does not expire it.
    */
   'offsets:committed': {
-    /** The stored offsets. Each is the offset of the next message to read. */
+    /**
+     * The stored offsets. Each is the offset of the next message to read. It is -1 if the connector has erased the
+     * offset of a recreated topic, which it does with `auto.offset.reset=none`.
+     */
     readonly offsets: readonly NextOffset[];
   };
   /**
