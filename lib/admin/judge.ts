@@ -109,6 +109,8 @@ interface Track {
    * if none are waiting.
    */
   readonly waitingSinceMs: number | null;
+  /** The log's end offset when that wait began, or when the last outage ended. */
+  readonly awaitedOffset: number;
   /** When the last commit was observed, or -Infinity if none was. */
   readonly committedAtMs: number;
   /** When the partition could last be read again after a gap, or -Infinity if there was none. */
@@ -127,6 +129,10 @@ export interface Judgement {
   readonly hasMembers: boolean;
   /** When the last member was seen to have left. Null if the group has members, or if none were ever seen. */
   readonly leftAtMs: number | null;
+  /** When the last commit in any partition was observed, or -Infinity if none was. */
+  readonly lastCommitMs: number;
+  /** The commit interval of the partition that committed last, or the initial one if none has. */
+  readonly intervalMs: number;
 }
 
 interface Round {
@@ -145,15 +151,16 @@ interface Round {
 export function judge(before: Judgement | undefined, round: Round): Judgement {
   const tracks = new Map<string, Track>();
   const committedTopics = new Set<string>();
-  let lastCommitMs = -Infinity;
+  let lastCommitted: Track | undefined;
   for (const [key, { topic, isSubscribed, position }] of round.partitions) {
     const earlier = before?.tracks.get(key);
     const track = position === null ? earlier : advance(earlier, position, isSubscribed, round);
     if (track === undefined) continue;
     tracks.set(key, track);
     if (track.committedAtMs > -Infinity) committedTopics.add(topic);
-    lastCommitMs = Math.max(lastCommitMs, track.committedAtMs);
+    if (track.committedAtMs > (lastCommitted?.committedAtMs ?? -Infinity)) lastCommitted = track;
   }
+  const lastCommitMs = lastCommitted?.committedAtMs ?? -Infinity;
   const { atMs, hasMembers } = round;
   const found = new Set<Verdict | null>();
   const stalledTopics = new Set<string>();
@@ -181,6 +188,8 @@ export function judge(before: Judgement | undefined, round: Round): Judgement {
     stalledTopics,
     hasMembers,
     leftAtMs,
+    lastCommitMs,
+    intervalMs: lastCommitted?.intervalMs ?? initialIntervalOf(round),
   };
 }
 
@@ -216,19 +225,20 @@ function advance(
   // Nothing has been committed, and no new messages have arrived. The consumer may have started at the end of the log
   // and be idle, or it may hang on its first message. There is no way to tell which.
   if (offset === null && !hasArrivals) return { ...track, verdict: 'unknown' };
-  return { ...track, waitingSinceMs: track.waitingSinceMs ?? atMs };
+  return track.waitingSinceMs === null ? { ...track, waitingSinceMs: atMs, awaitedOffset: end } : track;
 }
 
-function newTrack(offset: number | null, wasSubscribed: boolean, { givenIntervalMs }: Round): Track {
+function newTrack(offset: number | null, wasSubscribed: boolean, round: Round): Track {
   return {
     wasSubscribed,
     verdict: 'unknown',
     offset,
     ends: [],
     waitingSinceMs: null,
+    awaitedOffset: Infinity,
     committedAtMs: -Infinity,
     gapEndedMs: -Infinity,
-    intervalMs: givenIntervalMs ?? DEFAULT_INTERVAL_MS,
+    intervalMs: initialIntervalOf(round),
     commits: [],
   };
 }
@@ -239,7 +249,7 @@ function newTrack(offset: number | null, wasSubscribed: boolean, { givenInterval
  * group gets at least the initial grace period again. A stalled partition stays so until it commits.
  */
 function afterAnyGap(track: Track, offset: number | null, end: number, round: Round): Track {
-  const { atMs, givenIntervalMs = DEFAULT_INTERVAL_MS } = round;
+  const { atMs } = round;
   const { verdict, waitingSinceMs, intervalMs, gapEndedMs } = track;
   const [previous, last] = track.ends.slice(-2);
   if (previous === undefined || last === undefined) return track;
@@ -248,14 +258,14 @@ function afterAnyGap(track: Track, offset: number | null, end: number, round: Ro
   if (gapMs <= gracePeriodOf(last.atMs - previous.atMs)) return track;
   if (last.atMs - gapEndedMs < RECOVERY_MS) return { ...track, gapEndedMs: atMs };
   // Catching up with an end offset from before the gap would not show that the group keeps up.
-  const resumed = { ...track, ends: [], gapEndedMs: atMs };
+  const resumed = { ...track, ends: [], awaitedOffset: end, gapEndedMs: atMs };
   if (verdict === 'stalled' && offset === track.offset) return resumed;
   const arrivedAtMs = end > last.end ? atMs : null;
   return {
     ...resumed,
     verdict: verdict === 'keeping-up' || verdict === 'stalled' ? 'unknown' : verdict,
     waitingSinceMs: waitingSinceMs === null ? arrivedAtMs : waitingSinceMs + gapMs,
-    intervalMs: Math.max(intervalMs, givenIntervalMs),
+    intervalMs: Math.max(intervalMs, initialIntervalOf(round)),
   };
 }
 
@@ -274,8 +284,25 @@ function afterCommit(before: Track, offset: number, end: number, round: Round): 
   const isRewound = offset < (before.offset ?? 0);
   const commit = { atMs, offset, minLag: (before.ends.at(-1)?.end ?? end) - offset, maxLag: end - offset };
   const commits = since(atMs - 2 * graceMs, [...(isRewound ? [] : before.commits), commit]);
+  if (isWindowOnTime(before, offset, round)) return { ...track, commits, verdict: 'keeping-up' };
   const isBrief = atMs - (commits[0] ?? commit).atMs < graceMs;
   return { ...track, commits, verdict: laggingVerdict(commits, isRewound ? null : before.verdict, isBrief) };
+}
+
+/**
+ * True if a commit comes within the initial grace period, and includes all messages that were there when the wait for
+ * it began. A consumer that stores its messages in windows commits like this. Its lag right after the commit is only
+ * what has arrived during the upload, which is no backlog.
+ *
+ * The estimated interval must not decide what is on time, because it grows with the uploads of a sink that is too slow.
+ */
+function isWindowOnTime(
+  { verdict, waitingSinceMs, awaitedOffset }: Track,
+  offset: number,
+  round: Round,
+): boolean {
+  if (verdict === 'stalled' || waitingSinceMs === null) return false;
+  return offset >= awaitedOffset && round.atMs - waitingSinceMs <= gracePeriodOf(initialIntervalOf(round));
 }
 
 /**
@@ -334,11 +361,16 @@ function directionOf(commits: readonly Commit[], before: Verdict | null): Verdic
 }
 
 function isOverdue({ waitingSinceMs, intervalMs }: Track, lastCommitMs: number, round: Round): boolean {
-  const { atMs, givenIntervalMs = DEFAULT_INTERVAL_MS } = round;
+  const { atMs } = round;
   // If the group has committed recently in any partition, it may be busy with other partitions and reach this one
   // later. In that case, allow more time before this partition's commit counts as overdue.
   const isBusy = atMs - lastCommitMs <= gracePeriodOf(intervalMs);
-  return atMs - (waitingSinceMs ?? atMs) > gracePeriodOf(Math.max(intervalMs, isBusy ? givenIntervalMs : 0));
+  const graceMs = gracePeriodOf(Math.max(intervalMs, isBusy ? initialIntervalOf(round) : 0));
+  return atMs - (waitingSinceMs ?? atMs) > graceMs;
+}
+
+function initialIntervalOf({ givenIntervalMs }: Round): number {
+  return givenIntervalMs ?? DEFAULT_INTERVAL_MS;
 }
 
 function gracePeriodOf(intervalMs: number): number {

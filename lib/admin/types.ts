@@ -82,6 +82,10 @@ export interface GroupSummary {
   readonly trend: number | null;
   /** Whether the group is keeping up. Only `watchGroups` and `watchGroup` set it; otherwise it is null. */
   readonly verdict: Verdict | null;
+  /** The seconds since a watch last saw a committed offset change. Null if it has seen none, and without a watch. */
+  readonly lastCommitSeconds: number | null;
+  /** The seconds between two commits that a watch expects, as given or estimated. Null without a watch. */
+  readonly commitIntervalSeconds: number | null;
   /** The number of partitions that `lag` includes. */
   readonly countedPartitions: number;
   /** True if `lag` includes all of the group's partitions. */

@@ -47,15 +47,40 @@ it('does not call the ZooKeeper member of a group of both kinds idle', async () 
   await expectTexts(page.locator('li.member'), [/1 partition/, /Idle/, /^c Reads through ZooKeeper/]);
 });
 
+it('says when a group with lag last committed, in its row and on its page', async () => {
+  const groupOf = (name: string, lastCommitSeconds: number | null, lag: number, members = ['a']): GroupView =>
+    madeUpGroup(name, {
+      members,
+      lagOf: () => lag,
+      summary: { lastCommitSeconds, commitIntervalSeconds: 120 },
+    });
+  await open([
+    groupOf('export', 51, 5),
+    groupOf('new', null, 5),
+    groupOf('idle', 900, 0),
+    groupOf('stopped', 900, 5, []),
+  ]);
+  await expectTexts(cells('commits'), [
+    'last commit 51 s ago, expected every 2 min',
+    'no commit seen yet, expected every 2 min',
+    '',
+    '',
+  ]);
+  await groupLinks().first().click();
+  await expectTexts(page.locator('.figures > div', { hasText: 'Outlook' }), [
+    'Outlook Keeping up last commit 51 s ago, expected every 2 min',
+  ]);
+});
+
 describe('the list', () => {
   it('says that it waits for the cluster, and then shows what is known of each group', async () => {
     await page.goto(monitor.url);
     await page.getByText('Reading the cluster…').waitFor();
     monitor.show(exampleGroups(), ['broker 2 is silent']);
     await expectTexts(page.locator('tbody tr'), [
-      /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Stalled \+\d+\/s 3 Stable$/,
+      /^billing 2 stalled Coordinator · orders, refunds last commit 3 s ago, expected every 5 s [\d,]+ \d+ min Stalled \+\d+\/s 3 Stable$/,
       'archive ZooKeeper · audit-log 55,000 11 min Stopped +4.7/s 0 Empty',
-      /^search-index ZooKeeper · products, prices [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
+      /^search-index ZooKeeper · products, prices last commit .* [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
       /^shipping migration: coordinator .* \d s Keeping up 6 Stable$/,
       'notifications Coordinator · orders, refunds, shipments 0 0 s Caught up 2 Stable',
     ]);

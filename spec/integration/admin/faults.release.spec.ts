@@ -349,7 +349,7 @@ it('prints JSON with the same fields for any group, and warnings apart from it',
     expect(stderr).toContain('socket.timout.ms');
     const description = JSON.parse(stdout) as GroupDescription;
     expect(Object.keys(description).join()).toBe(
-      'group,kind,protocol,migrationPhase,state,members,lag,lagSeconds,trend,verdict,countedPartitions,isLagComplete,isLagSecondsComplete,outOfRange,storesDiffer,consumers,partitions,errors',
+      'group,kind,protocol,migrationPhase,state,members,lag,lagSeconds,trend,verdict,lastCommitSeconds,commitIntervalSeconds,countedPartitions,isLagComplete,isLagSecondsComplete,outOfRange,storesDiffer,consumers,partitions,errors',
     );
     expect(description.partitions.map((row) => Object.keys(row).join())).toEqual(
       Array(3).fill(

@@ -17,7 +17,9 @@ afterAll(() => monitor.command.stop());
 /** Without what depends on the time, or on earlier rounds, as the order of the groups does. */
 function timeless(json: string): unknown {
   return JSON.parse(json, (name, value: unknown) =>
-    ['lagSeconds', 'trend', 'verdict', 'stillSeconds'].includes(name)
+    ['lagSeconds', 'trend', 'verdict', 'stillSeconds', 'lastCommitSeconds', 'commitIntervalSeconds'].includes(
+      name,
+    )
       ? 'varies'
       : name === 'groups'
         ? new Set(value as unknown[])

@@ -116,6 +116,10 @@ it('gives only the group of --commit-interval longer for a commit', async () => 
   expect(clock.nowMs).toBeGreaterThan(7_200_000);
   expect(events.received.groups.map(stalledIn)).toContainEqual(['other']);
   expect(stalledIn(await monitor.json<GroupList>('/api/groups'))).toEqual(['other', 'team=export']);
+  expect((await monitor.json<GroupList>('/api/groups')).groups.slice(0, 2)).toMatchObject([
+    { lastCommitSeconds: null, commitIntervalSeconds: 60 },
+    { lastCommitSeconds: null, commitIntervalSeconds: 3600 },
+  ]);
   expect((await monitor.request('/metrics')).body).toContain('"team=export",verdict="stalled"} 1\n');
   expect(monitor.command.stderr.match(/--commit-interval.*/g)).toEqual([
     '--commit-interval: group "mistyped" is not among the monitored groups',

@@ -9,7 +9,7 @@ const FILE = path.resolve(__dirname, '../../../docs/monitor.png');
 
 async function main(): Promise<void> {
   await using browser = await startChromium();
-  const page = await browser.newPage({ viewport: { width: 1200, height: 476 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 572 } });
   await using monitor = await StagedMonitor.start(exampleGroups());
   await page.goto(monitor.url);
   await page.getByRole('table').waitFor();

@@ -2,7 +2,7 @@ import type { MigrationPhase } from '../../../../common/events';
 import { lacksStore, needsHelp, type GroupRow, type GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { count, counted, UNKNOWN } from '../format';
-import { ageText, kindText, lagText, outlook, trendText } from '../parts/groupFacts';
+import { ageText, commitText, kindText, lagText, outlook, trendText } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { someOf } from '../parts/text';
 
@@ -37,14 +37,13 @@ const PHASES: Readonly<Record<MigrationPhase, string>> = {
 export function keyFigures(summary: GroupRow): Markup {
   const figure = (title: string, value: Child, detail: string): Markup =>
     h('div.panel', {}, h('dt', {}, title), h('dd.value', {}, value), h('dd.detail', {}, detail));
-  const trend = trendText(summary);
   const { members, topics } = summary;
   return h(
     'dl.figures',
     {},
     figure('Lag', lagText(summary), lagDetail(summary)),
     figure('Behind by', ageText(summary), 'the oldest uncommitted message'),
-    figure('Outlook', outlook(summary), trend === '' ? '' : `the lag changes by ${trend}`),
+    figure('Outlook', outlook(summary), outlookDetail(summary)),
     figure('Members', count(members), members === null ? UNREAD : `on ${counted(topics.length, 'topic')}`),
   );
 }
@@ -53,6 +52,11 @@ function lagDetail({ lag, countedPartitions, isLagComplete, coverage }: GroupRow
   if (lag === null && coverage.gaps.length > 0) return UNREAD;
   const counts = `messages in ${counted(countedPartitions, 'partition')}`;
   return isLagComplete ? counts : `${counts}; the rest is unknown`;
+}
+
+function outlookDetail(summary: GroupRow): string {
+  const trend = trendText(summary);
+  return [trend && `the lag changes by ${trend}`, commitText(summary)].filter(Boolean).join('; ');
 }
 
 /** Renders the "Setup" section: the group's kind, protocol, offset store, assignor and topics. */

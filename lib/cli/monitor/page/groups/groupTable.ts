@@ -1,7 +1,16 @@
 import type { GroupRow, TimeAxis } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
 import { count } from '../format';
-import { ageText, badges, kindText, lagText, outlook, state, trendText } from '../parts/groupFacts';
+import {
+  ageText,
+  badges,
+  commitText,
+  kindText,
+  lagText,
+  outlook,
+  state,
+  trendText,
+} from '../parts/groupFacts';
 import { wordsOf } from '../parts/search';
 import type { SortKeys } from '../parts/sorting';
 import { spanText, sparkline } from '../parts/sparkline';
@@ -67,5 +76,6 @@ function subject(group: GroupRow, words: readonly string[], nowMs: number): Chil
       ...badges(group, nowMs),
     ),
     h('div.detail', {}, kindText(group), topics.length === 0 ? null : ' · ', ...someOf(topics, TOPICS_SHOWN)),
+    h('div.detail.commits', {}, commitText(group)),
   ];
 }
