@@ -120,6 +120,26 @@ describe.each(['3.9', '4'] as const)('on Kafka %s, after a group has read 5 mess
   });
 });
 
+it.each(['3.9', '4'] as const)(
+  'on Kafka %s, the tools leave out the partitions that a recreated topic no longer has',
+  async (kafka) => {
+    cluster = await startCluster({ kafka, topics: { t: 2 } });
+    cluster.produce(
+      't',
+      [0, 1].map((partition) => ({ partition, value: 'old' })),
+    );
+    await read(2);
+    recreate(3);
+    await read(3);
+    await using monitor = await RunningMonitor.start(address());
+    using events = await monitor.events();
+    expect((await events.until('groups')).groups).toMatchObject([
+      { lag: 0, isLagComplete: true, deleted: [], recreated: 0 },
+    ]);
+    expect(await describeGroup()).toMatchObject({ partitions: [{ partition: 0 }], errors: [] });
+  },
+);
+
 it('the tools, like a member, use an offset that was copied to ZooKeeper before its topic', async () => {
   cluster = await startCluster({ kafka: '3.9' });
   await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);

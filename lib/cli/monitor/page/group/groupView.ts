@@ -1,5 +1,6 @@
 import type { GroupRow, GroupView } from '../../views';
 import { h, type Child, type Markup } from '../dom/markup';
+import { counted } from '../format';
 import { badges, state } from '../parts/groupFacts';
 import { section } from '../parts/section';
 import { sorted } from '../parts/sorting';
@@ -42,6 +43,7 @@ export function groupView(
   return [
     groupTitle(summary.group, listRoute, [state(summary), ...badges(summary, nowMs)], shortcuts(route)),
     deletedNote(summary),
+    recreatedNote(summary),
     keyFigures(summary),
     h('div.pair', {}, section('lag', chartTitle, legend, chart.element), setup(view)),
     findings(view),
@@ -59,6 +61,7 @@ export function groupOutline(summary: GroupRow, listRoute: Route, nowMs: number)
   return [
     groupTitle(summary.group, listRoute, [state(summary), ...badges(summary, nowMs)]),
     deletedNote(summary),
+    recreatedNote(summary),
     keyFigures(summary),
     h(
       'div.panel',
@@ -81,6 +84,15 @@ function deletedNote({ deleted }: GroupRow): Child {
     ', which the brokers no longer list. If the topic was deleted, remove them with ',
     h('code', {}, 'zkconsumer delete-offsets'),
     '. Otherwise, give the monitor Describe permission for it.',
+  );
+}
+
+function recreatedNote({ recreated }: GroupRow): Child {
+  if (recreated === 0) return null;
+  return h(
+    'p.notice',
+    { 'data-tone': 'warning' },
+    `A topic was deleted and created again, so this group's old offsets no longer apply, and it will read ${counted(recreated, 'partition')} from the first message.`,
   );
 }
 
