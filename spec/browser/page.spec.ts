@@ -468,6 +468,26 @@ it.each(['', '?group='])('fits on a phone, also with long names (/%s)', async (s
   expect(await page.evaluate(beyondTheEdge)).toEqual([]);
 });
 
+it('keeps the text of each button on one line on a phone', async () => {
+  await page.setViewportSize({ width: 320, height: 600 });
+  await open([madeUpGroup('g', { topics: { orders: 1200 } })], '?group=g&partitions=49');
+  // A larger font than the default makes the buttons too wide for one row, whichever fonts are installed.
+  await page.evaluate(`document.documentElement.style.fontSize = '20px'`);
+  const broken = `[...document.querySelectorAll('.button')].filter((button) => {
+    const text = new Range();
+    text.selectNodeContents(button);
+    return text.getClientRects().length > 1 || button.getBoundingClientRect().right > 320;
+  }).map((button) => button.textContent)`;
+  expect(await textsOf(page.locator('.button'))).toEqual([
+    'Members',
+    'Partitions',
+    'Changes',
+    'Previous',
+    'Next',
+  ]);
+  expect(await page.evaluate(broken)).toEqual([]);
+});
+
 it("opens a group from anywhere in its row on a phone, and drops the chart's readout on leaving it", async () => {
   const readout = region('Lag, last hour').locator('.legend > span').first();
   await page.setViewportSize({ width: 390, height: 900 });
