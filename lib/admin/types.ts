@@ -84,7 +84,10 @@ export interface GroupSummary {
   readonly verdict: Verdict | null;
   /** The seconds since a watch last saw a committed offset change. Null if it has seen none, and without a watch. */
   readonly lastCommitSeconds: number | null;
-  /** The seconds between two commits that a watch expects, as given or estimated. Null without a watch. */
+  /**
+   * The seconds between two commits that a watch expects, as given or estimated. Null until it has read the group's
+   * members, and without a watch.
+   */
   readonly commitIntervalSeconds: number | null;
   /** The number of partitions that `lag` includes. */
   readonly countedPartitions: number;
