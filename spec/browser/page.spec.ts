@@ -47,15 +47,40 @@ it('does not call the ZooKeeper member of a group of both kinds idle', async () 
   await expectTexts(page.locator('li.member'), [/1 partition/, /Idle/, /^c Reads through ZooKeeper/]);
 });
 
+it('says when a group with lag last committed, in its row and on its page', async () => {
+  const groupOf = (name: string, lastCommitSeconds: number | null, lag: number, members = ['a']): GroupView =>
+    madeUpGroup(name, {
+      members,
+      lagOf: () => lag,
+      summary: { lastCommitSeconds, commitIntervalSeconds: 120 },
+    });
+  await open([
+    groupOf('export', 51, 5),
+    groupOf('new', null, 5),
+    groupOf('idle', 900, 0),
+    groupOf('stopped', 900, 5, []),
+  ]);
+  await expectTexts(cells('commits'), [
+    'last commit 51 s ago, expected every 2 min',
+    'no commit seen yet, expected every 2 min',
+    '',
+    '',
+  ]);
+  await groupLinks().first().click();
+  await expectTexts(page.locator('.figures > div', { hasText: 'Outlook' }), [
+    'Outlook Keeping up last commit 51 s ago, expected every 2 min',
+  ]);
+});
+
 describe('the list', () => {
   it('says that it waits for the cluster, and then shows what is known of each group', async () => {
     await page.goto(monitor.url);
     await page.getByText('Reading the cluster…').waitFor();
     monitor.show(exampleGroups(), ['broker 2 is silent']);
     await expectTexts(page.locator('tbody tr'), [
-      /^billing 2 stalled Coordinator · orders, refunds [\d,]+ \d+ min Stalled \+\d+\/s 3 Stable$/,
+      /^billing 2 stalled Coordinator · orders, refunds last commit 3 s ago, expected every 5 s [\d,]+ \d+ min Stalled \+\d+\/s 3 Stable$/,
       'archive ZooKeeper · audit-log 55,000 11 min Stopped +4.7/s 0 Empty',
-      /^search-index ZooKeeper · products, prices [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
+      /^search-index ZooKeeper · products, prices last commit .* [\d,]+ \d+ s Catches up in \d+ min −\d+\/s 4 Stable$/,
       /^shipping migration: coordinator .* \d s Keeping up 6 Stable$/,
       'notifications Coordinator · orders, refunds, shipments 0 0 s Caught up 2 Stable',
     ]);
@@ -441,6 +466,26 @@ it.each(['', '?group='])('fits on a phone, also with long names (/%s)', async (s
   const beyondTheEdge = `[...document.querySelectorAll('body *:not(thead *, .u-cursor-x)')]
     .filter((element) => element.getBoundingClientRect().right > 320).map((element) => element.outerHTML.slice(0, 80))`;
   expect(await page.evaluate(beyondTheEdge)).toEqual([]);
+});
+
+it('keeps the text of each button on one line on a phone', async () => {
+  await page.setViewportSize({ width: 320, height: 600 });
+  await open([madeUpGroup('g', { topics: { orders: 1200 } })], '?group=g&partitions=49');
+  // A larger font than the default makes the buttons too wide for one row, whichever fonts are installed.
+  await page.evaluate(`document.documentElement.style.fontSize = '20px'`);
+  const broken = `[...document.querySelectorAll('.button')].filter((button) => {
+    const text = new Range();
+    text.selectNodeContents(button);
+    return text.getClientRects().length > 1 || button.getBoundingClientRect().right > 320;
+  }).map((button) => button.textContent)`;
+  expect(await textsOf(page.locator('.button'))).toEqual([
+    'Members',
+    'Partitions',
+    'Changes',
+    'Previous',
+    'Next',
+  ]);
+  expect(await page.evaluate(broken)).toEqual([]);
 });
 
 it("opens a group from anywhere in its row on a phone, and drops the chart's readout on leaving it", async () => {
