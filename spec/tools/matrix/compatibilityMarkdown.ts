@@ -40,7 +40,7 @@ package. What these pages say about them comes from their manuals and from publi
 
 - **Tested on Linux (x64):** Node.js 20, 22 and 24. The installed package runs on 20.0, and the README's demo and \`npm test\` on 20.11.
 - **Checked briefly, but not for each release:** groups, codecs, threads and \`zkconsumer\` on Node.js 26, Bun 1.5 and Deno 2.9, and
-  with a read-only root file system. On Deno, [a thread's \`signal\`](threads.md) is limited.
+  with a read-only root file system. On Deno, [a thread's \`signal\`](threads.md#how-a-running-function-is-stopped) is limited.
 - **Only emulated:** arm64 and Windows. On Windows, TCP keep-alive, Ctrl-C, \`npm ci\`, tsx and jest are untested.
 - **Never run:** a real Mac, real Windows, Alpine (musl), and serverless hosts.
 `;
@@ -81,7 +81,7 @@ package works without that feature.
 - **0.10.1:**
   - rebalances that wait up to \`max.poll.interval.ms\` for a busy member (KIP-62)
   - a size limit for a whole fetch response (KIP-74)
-  - [cluster ids](../guide/guarantees.md) (KIP-78)
+  - [cluster ids](../guide/guarantees.md#a-replaced-cluster) (KIP-78)
   - looking up offsets by timestamp (KIP-79), for \`seek\`, \`auto.offset.reset=by_duration:…\` and \`zkconsumer\`
 - **0.11:** message headers (KIP-82), \`isolation.level=read_committed\` (KIP-98), and zero lag on a transactional topic
   that has been fully read (KIP-1094)
@@ -90,10 +90,10 @@ package works without that feature.
 - **2.1:** zstd compression (KIP-110)
 - **2.2:** SASL re-authentication on an open connection (KIP-368)
 - **2.3:** [static members](groups.md#static-members) (KIP-345)
-- **2.4:** [detecting log truncation](../guide/guarantees.md#messages-that-kafka-has-deleted) with leader epochs (KIP-320), fetching from a nearby replica
+- **2.4:** [detecting log truncation](../guide/guarantees.md#a-truncated-log) with leader epochs (KIP-320), fetching from a nearby replica
   with \`client.rack\` (KIP-392), and the flexible encoding of requests (KIP-482)
 - **2.5:** offsets that are committed in a transaction (KIP-447)
-- **2.8:** [topic ids](../guide/guarantees.md) (KIP-516)
+- **2.8:** [topic ids](../guide/guarantees.md#a-recreated-topic) (KIP-516)
 - **3.1:** topic ids in fetch requests (KIP-516)
 - **3.2:** a static member stays the group leader after a restart (KIP-814)
 - **3.6:** tiered storage (KIP-405). When you [read a topic to its end](../guide/committing.md#read-to-the-end-and-stop), the
