@@ -13,7 +13,7 @@ const WITHOUT_COORDINATOR = {
 
 /**
  * Rejects if the settings do not say where the group commits, and a member that goes by the address alone could start a
- * second group of the same name. The check joins no group and writes nothing.
+ * second group of the same name. The check joins no group and writes nothing, but needs the group's coordinator.
  */
 export async function assertJoinable(
   settings: AdminSettings,

@@ -35,7 +35,17 @@ export function formatOffsets(offsets: Iterable<NextOffset>): string {
 
 /**
  * Reads offsets from a file. The file can be the output of `zkconsumer export-offsets` (also with `--json`), of
- * `kafka-consumer-groups.sh --export` or of ExportZkOffsets, or any table with a header.
+ * `kafka-consumer-groups.sh --export` or of ExportZkOffsets, or any table with a header. It may have up to 64 MiB and a
+ * million offsets.
+ *
+ * - The header may follow up to five title rows. It must name exactly one column of committed offsets, such as `Offset`
+ *   or `Committed`.
+ * - `12.0` and `12.00` are read as 12. `1,156` and `12.000` are refused, because the comma or dot could be a thousands
+ *   separator. Two different offsets for one partition are refused too.
+ * - Log lines, the list of `--broker-info` and repeated rows are skipped with a warning. So are rows below a header whose
+ *   offset is `-`, `-1` or `unknown`.
+ * - A row that starts with `Total`, `Totals`, `Grand Total`, `Subtotal`, `Sum` or `All` is skipped with a warning if the
+ *   next cell is empty, or the label is in pandas' index column. Remove any other total, or start its line with `#`.
  *
  * @param group - the group whose offsets to use, if the file contains several groups
  * @param options - `logger` receives warnings about unknown columns, skipped rows, and a file that belongs to another

@@ -163,7 +163,7 @@ export interface PartitionDescription extends TopicPartition {
   readonly lagSeconds: number | null;
   /**
    * The partition's owner: a consumer thread id in ZooKeeper groups, or a member id in coordinator groups. Null if it
-   * has none.
+   * has none. If members of both kinds read the partition, this is the one at the coordinator.
    */
   readonly owner: string | null;
   /**

@@ -2,7 +2,7 @@ import { ConnectorError } from '../common/errors';
 import { keyOf, namesOf } from '../common/partitionNames';
 import type { Message, NextOffset } from '../common/types';
 
-/** The partitions in which `consume` has printed messages that are not committed yet. */
+/** The partitions in which `consume` has printed messages that are not committed yet. It fails if any remain. */
 export class UncommittedOutput {
   /** The offset after each partition's last printed message. */
   readonly #ends = new Map<string, NextOffset>();

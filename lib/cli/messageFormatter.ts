@@ -17,7 +17,8 @@ const ESCAPES = new Map([
 ]);
 
 /**
- * Returns a function that adds messages to `out` as kcat formats them with the same options.
+ * Returns a function that adds messages to `out` as kcat formats them with the same options. Unlike in kcat, `-Z` does
+ * not print an empty key or value as NULL, so a tombstone can be told from an empty value.
  *
  * @param isForTerminal - whether to escape control characters in messages. Pipes and files get the exact bytes.
  */

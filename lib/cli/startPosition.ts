@@ -12,7 +12,11 @@ type AnyStart = Start | { readonly ofGroup: GroupStart };
 
 /**
  * Seeks the initially assigned partitions to `start` before they are fetched. Partitions that are created later are
- * read from their first message.
+ * read from their first message, even with `-o end` or `-o -10`. Only a fixed start, such as `-o 500` or a time, applies
+ * to them too, through `fromStart`.
+ *
+ * An offset before the log's start means the oldest message. For one beyond the end, `consume` waits until the log has
+ * reached it, or with `-e` prints nothing.
  *
  * @param onFailure - called with an error that is not retriable
  */

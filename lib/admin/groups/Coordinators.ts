@@ -62,6 +62,9 @@ export class Coordinators {
    *
    * If the list lacks the group and is complete, the result is null. If the list may be incomplete, FindCoordinator is
    * sent after all. That request names a coordinator even for an unknown group.
+   *
+   * Azure Event Hubs is reported to have no `__consumer_offsets`, and to list only running groups. A stopped group then
+   * looks unknown: `describe`, `export-offsets` and `delete-group` fail with GROUP_NOT_FOUND, and a reset sees no offsets.
    */
   async of(group: string): Promise<BrokerEndpoint | null> {
     if (this.#hasOffsetsTopic && this.#listing === undefined) return this.find(group);
