@@ -18,7 +18,8 @@ export const VERDICTS: readonly Verdict[] = [
 
 /**
  * The verdicts that report a problem. A group without members normally gets the verdict `stopped`, but these take
- * precedence. Otherwise, a crash of the last member would hide the problem.
+ * precedence. Otherwise, a crash of the last member would hide the problem. The exception is a coordinator group with no
+ * committed offset in the stalled topic, because nothing shows any longer that it reads that topic.
  */
 const PROBLEMS: readonly (Verdict | null)[] = ['stalled', 'falling-behind', 'behind'];
 
@@ -45,7 +46,8 @@ const SLACK_MS = 10_000;
 const FINAL_COMMIT_MS = 10_000;
 /**
  * How long a partition must have been readable since its last gap for the next gap to count as an outage. Gaps in closer
- * succession count as ordinary time. Otherwise a cluster that keeps failing would put off every verdict.
+ * succession count as ordinary time. Otherwise a cluster that keeps failing would put off every verdict. In return,
+ * a healthy group can get a false alarm.
  */
 const RECOVERY_MS = 120_000;
 /**
@@ -246,7 +248,10 @@ function newTrack(offset: number | null, wasSubscribed: boolean, round: Round): 
 /**
  * Adjusts the track if the partition could not be read for a while. The outage may have held up the group too, and
  * nothing shows when it committed meanwhile. So the gap counts neither as waiting time nor as a commit interval, and the
- * group gets at least the initial grace period again. A stalled partition stays so until it commits.
+ * group gets at least the initial grace period again. A stalled partition stays so until it commits. One that was keeping
+ * up is `unknown` until it has no lag, or a commit shows how it is doing.
+ *
+ * A gap is an outage if it lasts more than 30 s, and more than twice the time between the two readings before it.
  */
 function afterAnyGap(track: Track, offset: number | null, end: number, round: Round): Track {
   const { atMs } = round;

@@ -6,7 +6,8 @@ import type { GroupDescription, PartitionDescription } from './types';
 
 /*
  * A leftover is an offset that a group no longer uses, because it commits to the other store. While the group's own
- * store cannot be read, leftovers look like its offsets, so only an earlier poll can tell them apart.
+ * store cannot be read, leftovers look like its offsets, so only an earlier poll can tell them apart. A monitor that
+ * starts during the outage can take them for the group's offsets.
  */
 
 /**

@@ -32,7 +32,20 @@ export type OffsetsStorage = 'zookeeper' | 'kafka';
 
 /**
  * An assessment of whether a group keeps up with its topics, based on the movement of its committed offsets and end
- * offsets. docs/reference/monitor-page.md explains each verdict.
+ * offsets. docs/reference/monitor-page.md explains each verdict. These cases may be surprising:
+ *
+ * - A reset of a stopped group looks like a commit, so the group is no longer `stopped`.
+ * - A job that commits without joining its group looks `stopped` until its first commit, but not after its end. It then
+ *   becomes `stalled` if unread messages remain.
+ * - Lag in a topic without a subscriber counts only if the group has been seen to commit there.
+ * - A running group's partition that has messages but no committed offset is `unknown`, and `stalled` if more messages
+ *   arrive without a commit.
+ * - A stalled partition stays `stalled` even if retention deletes its unread messages.
+ * - Up to about 1 MB of transaction markers and aborted messages at the end of a log count as lag, but not as waiting.
+ * - A group that is too slow for its bursts may be `catching-up` between two of them. A constant backlog that drifts by
+ *   chance is occasionally `falling-behind` or `catching-up`.
+ * - While an outage hides its members, a group is `unknown`. But a `stalled` one stays so until it commits, as does a
+ *   `stopped` one whose offsets can be read.
  */
 export type Verdict =
   'stalled' | 'falling-behind' | 'behind' | 'catching-up' | 'unknown' | 'keeping-up' | 'stopped';

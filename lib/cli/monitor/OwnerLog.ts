@@ -13,7 +13,10 @@ const LOG_CHARS = 20_000;
 
 type Owners = Pick<GroupDescription, 'consumers' | 'partitions'>;
 
-/** A size-limited log of the changes to a group's members and partition owners in the last hour. */
+/**
+ * A size-limited log of the changes to a group's members and partition owners in the last hour. It misses a member that
+ * joins and leaves again between two polls.
+ */
 export class OwnerLog {
   /** The logged changes, newest first. */
   #entries: { readonly change: OwnerChange; readonly chars: number }[] = [];

@@ -43,7 +43,7 @@ export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
  * Formats the monitor's latest data in the Prometheus text format.
  *
  * @param survey - null if the cluster could not be read. Older data is not served in that case, because it would hide a
- * growing lag from alerts.
+ * growing lag from alerts. A poll that reaches only ZooKeeper still gives a survey, so `zkconsumer_up` stays 1.
  */
 export function metricsOf(survey: Survey | null): string {
   const lines = new Map<string, string[]>(Object.keys(HELP).map((name) => [name, []]));
@@ -93,7 +93,7 @@ function addGroup(add: Add, { description, coverage }: GroupReport): void {
   const current = partitions.filter(({ marks }) => !marks.includes('stale-offset'));
   for (const [topic, ofTopic] of groupBy(current, (row) => row.topic)) {
     // If ZooKeeper and Kafka hold different offsets, a partition has two rows. The first has the offset that is in
-    // effect.
+    // effect. With the mark `recreated`, the committed offset is still that of the old topic.
     const counted = Array.from(groupBy(ofTopic, keyOf).values(), ([row, second]) => {
       const labels = labelsOf({ consumergroup, partition: row.partition, topic });
       add('kafka_consumergroup_current_offset', labels, row.currentOffset);

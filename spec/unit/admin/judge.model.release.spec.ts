@@ -3,7 +3,7 @@ import { play, STORIES } from './support/modelGroup';
 
 const SEEDS = Array.from({ length: 50 }, (_, n) => 101 + n);
 
-/** The shares of wrong verdicts that docs/rules/monitor-page.md admits. */
+/** The shares of wrong verdicts that the comment of `Verdict` in lib/admin/types.ts admits. */
 const LIMITS: Readonly<Record<string, number>> = {
   // By chance, its lag does drift for a while.
   'far behind, at the same pace': 0.05,

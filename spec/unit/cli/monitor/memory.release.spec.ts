@@ -7,7 +7,7 @@ import { Board } from '../../../../lib/cli/monitor/Board';
 import { report, row, survey } from '../../../support/madeUpSurvey';
 
 const INTERVAL_MS = 5_000;
-/** docs/rules/monitor-page.md promises 100 kB for each group with 20 partitions. */
+/** docs/reference/monitor-page.md promises 100 kB for each group with 20 partitions. */
 const GROUPS = 100;
 const LIMIT_MB = 10;
 

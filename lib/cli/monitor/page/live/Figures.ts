@@ -15,8 +15,14 @@ import { Memory } from './Memory';
 const LATE_MARGIN_MS = 15_000;
 
 /**
- * How current the view is. With `partial` and `stale`, the server polls on time, but cannot read some or all of
- * what belongs in the view.
+ * How current the view is:
+ *
+ * - `live`: the latest poll has read everything in the view.
+ * - `partial`: some groups cannot be listed, are old, or are partly read.
+ * - `stale`: the server polls on time, but no figures in the view are from its latest poll.
+ * - `late`: no poll has ended for too long (see `LATE_MARGIN_MS`).
+ * - `unreachable`: the latest poll reached no broker, whether or not ZooKeeper answered.
+ * - An `Ending`: the page has lost its connection to the server, or the password was rejected.
  */
 export type Condition =
   'connecting' | 'reading' | 'live' | 'partial' | 'stale' | 'late' | 'unreachable' | Ending;
