@@ -32,7 +32,7 @@ export interface MarkedOffsetsOptions {
  *
  * Before a partition starts, the store commits its offset once with a migration mark. This is a metadata string that
  * shows that the group has moved to the coordinator. The extra commit is needed because the application itself may
- * never commit.
+ * never commit. A partition without an offset gets its mark with offset -1, which clients read as none.
  */
 export class MarkedOffsets implements OffsetStore {
   readonly forgets = true;

@@ -39,7 +39,8 @@ export interface OffsetCopiesOptions {
 }
 
 /**
- * Copies all offsets of a group between ZooKeeper and Kafka, no matter which member committed them.
+ * Copies all offsets of a group between ZooKeeper and Kafka, no matter which member committed them. A copy also
+ * replaces a higher offset, so a rewind survives the migration, and leftovers in the target store skip no messages.
  *
  * A partition may have an offset in the target store, but none in the source store. Most methods then remove the offset
  * from the target. The two that copy from Kafka to ZooKeeper (`kafkaToZookeeper` and `refresh`) keep it, because

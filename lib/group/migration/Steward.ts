@@ -36,6 +36,9 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  *   back              coordinator → [returning] → [restoring] → [unlocking] → zookeeper
  *   cancelled         joining → leaving → [restoring] → [unlocking] → zookeeper
  *
+ * The way back needs `restoring` only on Kafka 2.1 and later. The authoritative offsets are in ZooKeeper during `joining`,
+ * `leaving`, `switching` and `restoring`, and in Kafka during `preparing`, `coordinator` and `returning` (see 3).
+ *
  * The invariants below use two terms. A lock is a persistent owner znode (see `OwnerLocks`). A mark is a metadata string,
  * committed with an offset, that shows that the group has moved to the coordinator (see `MARKS`).
  *

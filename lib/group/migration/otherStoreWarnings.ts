@@ -15,6 +15,17 @@ import { missingOffsets } from './missingOffsets';
  * Warnings about offsets in the store that a ZooKeeper group does not read. Neither advises dual commit as the way back:
  * the member may have committed the end of the log by then, and the larger offset would win. The advice is conditional,
  * because a member cannot tell a forgotten setting from stale offsets in the other store.
+ *
+ * There is no warning in these cases:
+ *
+ * - A ZooKeeper group has become a coordinator group, and `zookeeper.connect` was removed in the same step.
+ * - `offsets.storage=kafka` is missing, and the brokers are older than Kafka 0.10.2.
+ * - A member that reads its offsets only from Kafka finds some there, although the group has since committed only to
+ *   ZooKeeper.
+ * - The connector has `group.membership=none`, so it never checks the other store.
+ *
+ * A member at the coordinator cannot see running members in ZooKeeper either. But if those commit to Kafka, they warn,
+ * because their commits fail.
  */
 
 interface OwnOffsets {

@@ -31,6 +31,9 @@ interface Caller extends OffsetCopiesOptions {
  * has not begun, it has finished, or `zookeeper.connect` has the wrong chroot. A wrong guess could skip or repeat
  * messages, or let two groups consume at once. So this function rejects with MIGRATION_BLOCKED unless the data in
  * ZooKeeper and in Kafka point to the same phase.
+ *
+ * A forgotten chroot is refused only if it is among the first `MAX_CHROOTS` top-level znodes, and the group has no znodes
+ * at the wrong path. Otherwise a member can only warn of it.
  */
 export async function phaseWithoutState(caller: Caller): Promise<'zookeeper' | 'finished'> {
   const {
