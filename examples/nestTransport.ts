@@ -42,6 +42,27 @@ interface ProcessingHooks {
   onProcessingEndHook?(transport: Transport, context: KafkaContext): void;
 }
 
+/**
+ * Gives each message to the handlers of its pattern. Nest's own parser makes the `@Payload()`, and `@Ctx()` is a KafkaContext.
+ *
+ * Patterns:
+ * - The transport subscribes to each pattern as a topic, as Nest's own does. `listen()` refuses a regular expression.
+ * - If your deserializer returns a `pattern`, that chooses the handlers. Otherwise the topic does.
+ * - A pattern that only your deserializer returns is subscribed to as well. Create an empty topic of that name, or `health()` reports
+ *   NO_TOPIC.
+ * - `listen()` refuses a pattern that is not a valid topic name, such as `order:created`. Use `order.created` in the decorator, and
+ *   convert the name in your deserializer.
+ * - If no handler has a message's pattern, the message fails with an error that names it. Nest's own transport would skip the message.
+ * - There is no producer, so `listen()` refuses `@MessagePattern`. The context's `getProducer()` and `getConsumer()` throw.
+ *
+ * Handlers and exception filters:
+ * - A message counts as processed when all handlers of its pattern have finished, including the observables that they return.
+ * - A handler that fails counts as finished if a filter returns an observable that completes. An `async` filter must return one too,
+ *   unlike with Nest's own transport.
+ * - If no filter handles the error, `onFailure`, `retryDelayMs` and the connector's log get it unchanged, instead of Nest's
+ *   "Internal server error". For this, the file patches BaseRpcExceptionFilter and RpcExceptionsHandler, without affecting other
+ *   transports.
+ */
 export class ConnectorTransport extends Server implements CustomTransportStrategy {
   readonly #connector: ZookeeperConsumerConnector;
   readonly #parser: KafkaParser;
