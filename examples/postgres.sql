@@ -1,4 +1,4 @@
--- The tables of postgres.ts.
+-- The tables of postgres.ts and postgresWriter.ts.
 
 -- Where each partition continues. It changes only in the transaction that stores the messages before it.
 CREATE TABLE positions (
@@ -9,13 +9,16 @@ CREATE TABLE positions (
   PRIMARY KEY (group_id, topic, partition)
 );
 
--- Your results. They need no unique key.
+-- Your results. They need no unique key. The partition and offset only serve to find the rows that a replay must delete.
 CREATE TABLE orders (
   id text NOT NULL,
-  amount numeric NOT NULL
+  amount numeric NOT NULL,
+  partition integer NOT NULL,
+  message_offset bigint NOT NULL
 );
 
--- Messages that the database has refused, with their original bytes.
+-- Messages that the database has refused, with their original bytes. The rows name no group, so give each
+-- group that reads the same topic a schema of its own.
 CREATE TABLE rejected_messages (
   topic text NOT NULL,
   partition integer NOT NULL,

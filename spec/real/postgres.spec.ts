@@ -1,4 +1,4 @@
-// examples/postgres.ts, with a real PostgreSQL and a real broker.
+// examples/postgres.ts, its writer and the SQL of docs/guide/exactly-once.md, with a real PostgreSQL and a real broker.
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 
@@ -9,17 +9,21 @@ import type { KraftCluster } from '../support/cluster/KraftCluster';
 import { startCluster } from '../support/cluster/startCluster';
 import { LineProcess } from '../support/LineProcess';
 import { range } from '../support/members/readOn';
+import { blocksOf } from '../support/pageCode';
 import { Producer } from '../support/produce/Producer';
 import { produceValues } from '../support/produceValues';
 import { FaultProxy, passBytes } from '../support/proxy/FaultProxy';
 import type { Link } from '../support/proxy/Link';
+import { replaced } from '../support/sinkService';
 import { WAIT_LIMIT_MS, waitFor, withDeadline } from '../support/waitFor';
+import { columnsOf, zkconsumer } from '../support/zkconsumer';
 import { bundleProgram } from './support/bundleProgram';
 import { startPgBouncer } from './support/pgBouncer';
 import { Postgres } from './support/Postgres';
 
 const ROOT = path.resolve(__dirname, '../..');
 const EXAMPLE = path.join(ROOT, 'examples/postgres.ts');
+const WRITER = path.join(ROOT, 'examples/postgresWriter.ts');
 /** A LineProcess must end with its stdin. */
 const SIGTERM_AT_END_OF_INPUT =
   'data:text/javascript,process.stdin.on("end",()=>process.kill(process.pid)).resume().unref()';
@@ -108,14 +112,18 @@ function start({
   return member;
 }
 
-/** The path of a copy of the example that lacks a piece, or of the example itself. */
+/** The path of a copy of the example whose writer lacks a piece, or of the example itself. */
 async function exampleWithout(piece: string | null): Promise<string> {
   if (piece === null) return example;
-  return bundleProgram(EXAMPLE, (code) => {
-    expect(code).toContain(piece);
-    return code.replace(piece, '');
-  });
+  const writer = await bundleProgram(WRITER, (code) => replaced(code, piece, ''));
+  return bundleProgram(EXAMPLE, (code) => replaced(code, './postgresWriter.js', writer));
 }
+
+/** The guide's blocks of SQL below a heading, for the current test's group and topic. */
+const sqlOf = (heading: string): string[] =>
+  blocksOf('guide/exactly-once.md', heading, 'sql').map((sql) =>
+    sql.replaceAll(/'billing'|'orders'/g, `'${name}'`),
+  );
 
 function until(description: string, condition: () => unknown): Promise<unknown> {
   const details = (): string => members.map((member) => member.logTail()).join('\n');
@@ -125,6 +133,13 @@ function until(description: string, condition: () => unknown): Promise<unknown> 
 async function storedIds(): Promise<number[]> {
   const rows = await query<{ id: number }>('SELECT id::integer FROM orders ORDER BY 1');
   return rows.map(({ id }) => id);
+}
+
+async function rejectedOffsets(): Promise<number[]> {
+  const rows = await query<{ at: number }>(
+    'SELECT message_offset::integer AS at FROM rejected_messages ORDER BY 1',
+  );
+  return rows.map(({ at }) => at);
 }
 
 const untilStored = (count: number): Promise<unknown> =>
@@ -165,10 +180,9 @@ async function healthOf(member: LineProcess): Promise<{ status: number; rejectio
 }
 
 it('has the statements that the guide shows', async () => {
-  const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
-  const code = await readFile(EXAMPLE, 'utf8');
+  const code = await readFile(WRITER, 'utf8');
   const expanded = code.replaceAll('${OF_PARTITION}', () => /OF_PARTITION = '(.*)'/.exec(code)?.[1] ?? '');
-  const statements = /^BEGIN;.*^COMMIT;/ms.exec(page)?.[0].match(/^[A-Z]{5,}.*(?=;$)/gm) ?? [];
+  const statements = sqlOf('Into PostgreSQL')[0]?.match(/^[A-Z]{5,}.*(?=;$)/gm) ?? [];
   expect(statements).toHaveLength(5);
   for (const statement of statements) expect(expanded).toContain(statement);
 });
@@ -379,7 +393,7 @@ it('sets bad messages aside, and stores the others of their batch', async () => 
 
 describe('constraints and triggers', () => {
   /** Runs the service on one batch, whose ids are its offsets. Returns the rejected ids, and checks that all others are stored. */
-  async function rejectedOf(amounts: readonly (number | null)[], file = example): Promise<number[]> {
+  async function rejectedOf(amounts: readonly number[], file = example): Promise<number[]> {
     await cluster.createTopic(name);
     await produceValues(
       cluster,
@@ -389,48 +403,43 @@ describe('constraints and triggers', () => {
     start({ file });
     const atEnd = `SELECT FROM positions WHERE next_offset = ${amounts.length}`;
     await until('the end of the batch', async () => (await query(atEnd)).length > 0);
-    const rows = await query<{ id: number }>(
-      'SELECT message_offset::integer AS id FROM rejected_messages ORDER BY 1',
-    );
-    const rejected = rows.map(({ id }) => id);
+    const rejected = await rejectedOffsets();
     expect(await finalIds()).toEqual(range(0, amounts.length).filter((id) => !rejected.includes(id)));
     return rejected;
   }
 
-  // Each amount is the id of the order that this one needs. There is no order -1, and null fails at once.
-  it.each([
-    ['need nothing', [0, -1, 2], [1]],
-    ['need later ones', [2, -1, 4, -1, 5, 5], [1, 3]],
-    ['form a chain', [-1, ...range(2, 20), 19, -1], [0, 20]],
-    ['form a ring around invalid ones', [2, null, 4, null, 0], [1, 3]],
-    ['form a ring around a bad one', [2, -1, 3, 0], [1]],
-    ['come in pairs', [-1, 2, 1, 4, 3, 6, 5, -1], [0, 7]],
-    ['alternate with bad ones', [2, -1, 0, -2, 3], [1, 3, 4]],
-    ['are far from their partners', [...range(202, 402), -1, -2, ...range(0, 200)], [200, 201]],
-    ['are outnumbered', [0, ...range(1, 500).map(() => -1)], range(1, 500)],
-  ])('a deferred constraint rejects only the bad messages if the good ones %s', async (_, amounts, bad) => {
-    await query(`ALTER TABLE orders ADD number numeric GENERATED ALWAYS AS (id::numeric) STORED UNIQUE,
+  /** Makes each amount the id of the order that this one needs. There is no order -1. */
+  const addDeferredKey = (): Promise<unknown> =>
+    query(`ALTER TABLE orders ADD number numeric GENERATED ALWAYS AS (id::numeric) STORED UNIQUE,
       ADD FOREIGN KEY (amount) REFERENCES orders (number) DEFERRABLE INITIALLY DEFERRED`);
+
+  it.each([
+    ['only the bad message among independent ones', [0, -1, 2], [1]],
+    ['no message that needs a later one of a good batch', [2, 1, 0], []],
+  ])('a deferred constraint rejects %s', async (_, amounts, bad) => {
+    await addDeferredKey();
     expect(await rejectedOf(amounts)).toEqual(bad);
   });
 
-  it('keep good messages together even if all errors are the same', async () => {
-    await query(`CREATE FUNCTION check_order() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-        ASSERT EXISTS (SELECT FROM orders WHERE id::numeric = NEW.amount);
-        RETURN NEW;
-      END $$;
-      CREATE CONSTRAINT TRIGGER checked AFTER INSERT ON orders INITIALLY DEFERRED
-        FOR EACH ROW EXECUTE FUNCTION check_order()`);
-    expect(await rejectedOf([4, 2, 1, -1, 5, 0])).toEqual([3]);
+  it('reject messages that need each other around a bad one, and the guide stores them together', async () => {
+    await addDeferredKey();
+    expect(await rejectedOf([2, -1, 0])).toEqual([0, 1, 2]);
+    const replay = (condition: string): Promise<unknown> =>
+      query(replaced(sqlOf('Rejected messages').join(''), `'%column "customer"%'`, condition));
+
+    await expect(replay("'%foreign key%'")).rejects.toThrow('violates foreign key');
+    await replay("'%foreign key%' AND message_offset <> 1");
+
+    expect(await storedIds()).toEqual([0, 2]);
+    expect(await rejectedOffsets()).toEqual([1]);
   });
 
   it('stay deferred until the end of each call of store', async () => {
     await query(`CREATE TABLE carts (id text PRIMARY KEY);
       ALTER TABLE orders ADD FOREIGN KEY (id) REFERENCES carts DEFERRABLE INITIALLY DEFERRED`);
     const addCarts = 'INSERT INTO carts SELECT id FROM orders WHERE amount > 0 ON CONFLICT DO NOTHING';
-    const file = await bundleProgram(EXAMPLE, (code) =>
-      code.replace('await store(client, messages);', `$& await client.query('${addCarts}');`),
-    );
+    const store = `(client, messages) => store(client, messages).then(() => client.query('${addCarts}'))`;
+    const file = await bundleProgram(EXAMPLE, (code) => replaced(code, '{ store,', `{ store: ${store},`));
     expect(await rejectedOf([1, 1, -1, 1, 1], file)).toEqual([2]);
   });
 
@@ -485,13 +494,63 @@ it('fails its health check after a mistake in the schema, but not for one bad me
   expect(await healthOf(member)).toEqual({ status: 503, rejections: { ok: false, recent: 20, total: 31 } });
 
   await query('ALTER TABLE orders ALTER customer DROP NOT NULL');
-  const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
-  await query(/^WITH replayed[^;]*/m.exec(page)?.[0] ?? '');
+  await query(sqlOf('Rejected messages').join(''));
   await produce(30, 40);
   await untilRecent(10);
   expect(await healthOf(member)).toEqual({ status: 200, rejections: { ok: true, recent: 10, total: 31 } });
   expect(await finalIds()).toEqual(range(0, 40));
   expect(await query('SELECT value FROM rejected_messages')).toEqual([{ value: Buffer.from('no JSON') }]);
+});
+
+describe("the guide's SQL", () => {
+  const resetOffsets = (options: string): ReturnType<typeof zkconsumer> =>
+    zkconsumer(`reset-offsets -b ${brokers().join()} --group ${name} --topic ${name}:0 ${options}`);
+
+  /** Runs the service until it has stored this many rows in all. */
+  async function idsAfterRun(count: number): Promise<number[]> {
+    start();
+    await untilStored(count);
+    return finalIds();
+  }
+
+  it('skips messages, which reset-offsets does not', async () => {
+    await cluster.createTopic(name);
+    await produce(0, 10);
+    await idsAfterRun(10);
+    await produce(10, 20);
+    expect(await resetOffsets('--to-offset 19 --execute')).toMatchObject({ code: 0 });
+    expect(await idsAfterRun(11)).toEqual(range(0, 20));
+
+    await produce(20, 210);
+    await query(sqlOf('Skip or replay messages')[0] ?? '');
+    expect(await idsAfterRun(25)).toEqual([...range(0, 20), ...range(205, 210)]);
+  });
+
+  it('skips messages of a partition that has no position yet', async () => {
+    await cluster.createTopic(name);
+    await produce(0, 210);
+    await query(sqlOf('Skip or replay messages')[0] ?? '');
+    expect(await idsAfterRun(5)).toEqual(range(205, 210));
+  });
+
+  it('replays a part of one partition, and doubles neither its rows nor its rejected messages', async () => {
+    await cluster.createTopic(name, { partitions: 2 });
+    const ids = range(0, 300).filter((id) => id !== 99 && id !== 101);
+    const valueOf = (id: number): string => (ids.includes(id) ? order(id) : 'no JSON');
+    await produceValues(cluster, name, range(0, 150).map(valueOf));
+    await produce(150, 300, 1);
+    await idsAfterRun(ids.length);
+    await query('UPDATE orders SET amount = 0'); // as after a bug in store
+    expect(columnsOf(await resetOffsets('--to-earliest'), 'NEW-OFFSET')).toEqual(['0']);
+
+    await query(sqlOf('Skip or replay messages')[1] ?? '');
+
+    expect(await idsAfterRun(ids.length)).toEqual(ids);
+    expect(await query('SELECT id::integer FROM orders WHERE amount > 0 ORDER BY 1')).toEqual(
+      [100, ...range(102, 150)].map((id) => ({ id })),
+    );
+    expect(await rejectedOffsets()).toEqual([99, 101]);
+  });
 });
 
 it('exits instead of skipping messages if its position is beyond the log', async () => {
@@ -521,8 +580,7 @@ it("exits if retention has removed only a transaction marker, and continues afte
   expect(await withDeadline(member.exited, 3 * WAIT_LIMIT_MS, 'the exit')).toBe('exit code 1');
   expect(member.logTail()).toMatch(new RegExp(`^OFFSET_OUT_OF_RANGE.*${name}`, 'm'));
 
-  const page = await readFile(path.join(ROOT, 'docs/guide/exactly-once.md'), 'utf8');
-  await query(/^DELETE FROM positions.*/m.exec(page)?.[0].replaceAll(/billing|orders/g, name) ?? '');
+  await query(sqlOf('A position outside the log').join(''));
   await produce(1, 2);
   start();
   await untilStored(2);
