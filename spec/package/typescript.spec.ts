@@ -126,7 +126,9 @@ describe('with the options of tsc --init,', () => {
     const guide = (await readdir(path.join(ROOT, 'docs/guide'))).map((name) => `docs/guide/${name}`);
     let compiled = '';
     for (const page of ['README.md', ...guide, 'docs/reference/errors.md']) {
-      const sources = [...(await blocksOf(page, 'ts')), ...(await blocksOf(page, 'js')).flatMap(settingsIn)];
+      // The ts blocks of testing.md are parts of tests for jest, which testingPage.spec.ts covers.
+      const typed = page.endsWith('testing.md') ? [] : await blocksOf(page, 'ts');
+      const sources = [...typed, ...(await blocksOf(page, 'js')).flatMap(settingsIn)];
       for (const [index, source] of sources.entries()) {
         await writeFile(path.join(project, `${path.basename(page, '.md')}-${index}.ts`), source);
         compiled += source;
