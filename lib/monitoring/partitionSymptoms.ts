@@ -96,6 +96,8 @@ export function* streamSymptoms(
   const ownedByQueue = groupBy(owned, ({ queue }) => queue);
   for (const stream of streams) {
     const { name, queue, pollCount, isWaiting, hasLoop, isPaused, oldestTasks, loadingModule } = stream;
+    const own = ownedByQueue.get(queue) ?? [];
+    if (!isPaused) yield* failingLoopSymptoms(stream, own);
     if (loadingModule !== null) {
       const { partitions } = queue;
       const message = `${name} has not finished loading ${loadingModule} in its thread`;
@@ -110,8 +112,6 @@ export function* streamSymptoms(
       };
       continue;
     }
-    const own = ownedByQueue.get(queue) ?? [];
-    if (!isPaused) yield* failingLoopSymptoms(stream, own);
     const what = hasLoop
       ? 'has not finished its current message or batch'
       : 'has no loop that reads its messages';

@@ -16,6 +16,8 @@ describe.each([
 ])('a request for manual commits in %s', (_, group, winner, loser) => {
   describe.each([
     ['autoCommit', false],
+    ['auto.commit', false],
+    ['KAFKA_AUTO_COMMIT', 'false'],
     ['enable.auto.comit', 'false'],
     ['consumer.enable.auto.commit', 'false'],
     ['spring.kafka.consumer.enable-auto-commit', 'False '],

@@ -35,6 +35,21 @@ async function runningLoop(options: ForEachInThreadOptions) {
   };
 }
 
+it('loops that keep failing at a message stay STREAM_STALLED while the next one loads its module', async () => {
+  await using running = await runningLoop({ onFailure: undefined });
+  const { a, probe, stream, loop } = running;
+  feedActions(a, 'fail');
+  await loop;
+  const now = performance.now.bind(performance);
+  using _later = jest.spyOn(performance, 'now').mockImplementation(() => now() + 30_000);
+  await expect(probe.read(stream, {})).rejects.toThrow();
+
+  const next = probe.read(stream, {});
+  const failing = { code: 'STREAM_STALLED', message: expect.stringContaining('keep failing') as unknown };
+  expect([...streamSymptoms([stream], [a])]).toMatchObject([failing, ...LOADING]);
+  await expect(next).rejects.toThrow();
+});
+
 describe('a replacement thread', () => {
   it('is retried with a warning if it cannot load, which costs the message no attempt', async () => {
     await using running = await runningLoop({ retries: 2 });
