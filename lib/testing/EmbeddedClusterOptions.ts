@@ -36,6 +36,10 @@ export interface EmbeddedClusterOptions {
    * ZooKeeper. With '4', a consumer that joins its group through ZooKeeper therefore needs bootstrap.servers to find
    * the brokers. Like real Kafka 4 brokers, they accept only message format 2, and refuse a timestamp that is more than
    * an hour in the future, unless you raise log.message.timestamp.after.max.ms.
+   *
+   * With group.protocol=consumer, they differ from Kafka 4.4.0: they refuse every commit with an outdated member epoch,
+   * can compute a group's assignment more than once a second, and let classic members join despite
+   * group.consumer.migration.policy=disabled.
    */
   readonly kafka?: Generation | undefined;
   /** Number of brokers. Their ids start at 1. With 0, the cluster consists of ZooKeeper only. Default 1. */

@@ -37,7 +37,8 @@ const MIN_LIKELY_BYTES = 2048;
 /**
  * Divides `queued.max.bytes` among the partitions of a connector. When memory is short, fetches and delivered batches
  * get smaller, and less of each decompressed record batch is kept in memory. No partition ever waits for memory that
- * another partition holds.
+ * another partition holds. But the common pool goes to those that ask first, so under a low limit, some partitions can
+ * advance much faster than others.
  */
 export class MemoryBudget {
   /** The size of the fetched data that all partitions together hold. */

@@ -27,6 +27,9 @@ import { WindowLoop } from './WindowLoop';
  * partitions rejects with STREAM_BUSY. A call that fails, also with WINDOW_UNFINISHED, is logged and counted in
  * `failed-call-total`.
  *
+ * With automatic commits, a processed window is committed at once, or during a rebalance with its partitions' last
+ * commit. If that commit fails, the loop goes on, and the next commit includes the window.
+ *
  * The call's `signal` is aborted at the drain timeout or a lost session, but not by the loop's `signal`. The call's
  * result is then ignored, even an error. When it has ended, the loop goes on, and all the window's messages come again,
  * even those of partitions that the member has kept.
