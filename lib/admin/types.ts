@@ -41,7 +41,7 @@ export type OffsetsStorage = 'zookeeper' | 'kafka';
  * - A running group's partition that has messages but no committed offset is `unknown`, and `stalled` if more messages
  *   arrive without a commit.
  * - A stalled partition stays `stalled` even if retention deletes its unread messages.
- * - Up to about 1 MB of transaction markers and aborted messages at the end of a log count as lag, but not as waiting.
+ * - Up to about 2 MB of transaction markers and aborted messages at the end of a log count as lag, but not as waiting.
  * - A group that is too slow for its bursts may be `catching-up` between two of them. A constant backlog that drifts by
  *   chance is occasionally `falling-behind` or `catching-up`.
  * - While an outage hides its members, a group is `unknown`. But a `stalled` one stays so until it commits, as does a
@@ -181,7 +181,8 @@ export interface PartitionDescription extends TopicPartition {
   readonly owner: string | null;
   /**
    * Where `currentOffset` is stored. If ZooKeeper and Kafka hold different offsets, the partition is listed once for
-   * each store.
+   * each store. The first entry counts towards the group's lag. It has Kafka's offset in a coordinator group, and
+   * otherwise the larger one.
    */
   readonly store: OffsetsStorage | 'both' | null;
   /** How fast the lag is growing, in messages per second (negative if it is shrinking). Only `watchGroup` sets it. */

@@ -67,6 +67,9 @@ async function searchAt(
   // Search for each message with read_committed first, to skip aborted messages. Such a search cannot get past an open
   // transaction, but the messages in that transaction count as unread. So if the search stops at an open transaction,
   // continue from there with read_uncommitted.
+  //
+  // A search also stops after about 2 MB: it fetches once with each size, and the limit for a whole response cuts the
+  // largest size to 1 MB. An aborted message beyond that point therefore counts as unread.
   const open: MessageQuestion[] = [];
   const committed = questions.map((question): MessageQuestion => ({
     ...question,
