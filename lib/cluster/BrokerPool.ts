@@ -49,7 +49,10 @@ export interface BrokerPoolOptions {
  */
 export class BrokerPool {
   readonly #options: BrokerPoolOptions;
-  /** The shared connection of each broker, by address. */
+  /**
+   * The shared connection of each broker, by address. If several brokers advertise the same address, all their requests
+   * reach one of them. Members then read only some partitions or never join, and `health()` does not name the cause.
+   */
   readonly #shared = new Map<string, SharedConnection>();
   /** Idle connections that were returned to the pool, each with the timer that will close it. */
   readonly #spare = new Map<BrokerConnection, NodeJS.Timeout>();

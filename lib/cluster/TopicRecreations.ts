@@ -33,6 +33,9 @@ export class TopicRecreations {
    * This method runs before offset commits, which must work even while brokers are down. It therefore never rejects, and
    * normally resolves within `CONFIRM_LIMIT_MS`, while the check goes on as each identity's `latestCheck`. There is one
    * exception: if a topic already seems to be deleted, it waits until ZooKeeper has responded or the request has failed.
+   *
+   * If the check fails or times out, or the topic is recreated just after it, an old offset can be stored for the new
+   * topic until the next commit. That cannot happen with `group.protocol=consumer` on Kafka 4.2 or later.
    */
   async confirm(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);

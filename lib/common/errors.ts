@@ -55,7 +55,7 @@ export interface ErrorContext {
   readonly offset?: number;
   /**
    * The offset to pass to `seek` in order to skip the message that could not be delivered, or to continue at the
-   * nearest offset that is in the log.
+   * nearest offset that is in the log. After a truncation, it is the offset at which the log was cut.
    */
   readonly nextOffset?: number;
   /** The `host:port` of the broker that the error concerns. */

@@ -68,7 +68,14 @@ export interface ConnectorEvents {
     /** The id of the ZooKeeper session, or the member id in a coordinator group. */
     readonly sessionId: string;
   };
-  /** The session has ended or may have expired. */
+  /**
+   * The session has ended or may have expired. The member rejoins by itself: after an outage of ZooKeeper, normally
+   * within a second of its return.
+   *
+   * The event can come after another member has taken over. If an operator ends the session, the member needs up to one
+   * session timeout to find out. A ZooKeeper leader that has lost its quorum can confirm the session for `syncLimit`
+   * more ticks, which are 10 s with `zoo_sample.cfg`.
+   */
   'session:lost': {
     /** The id of the ZooKeeper session, or the member id in a coordinator group. */
     readonly sessionId: string;
@@ -121,15 +128,20 @@ export interface ConnectorEvents {
    * The member has dropped these partitions before it could commit them. Usually its session was lost. Otherwise
    * someone has deleted a partition's owner znode, the cluster was replaced, the topic was recreated while a member
    * uses `group.protocol=consumer`, or the rebalance of `removeMessageStreams` has failed `rebalance.max.retries` times.
+   *
+   * After a lost session, a member that is alone in a ZooKeeper group gets the partitions back, and continues where it was.
    */
   'partitions:lost': {
     /** The partitions that were dropped. */
     readonly partitions: readonly TopicPartition[];
   };
   /**
-   * These offsets have been stored by an automatic or a manual commit. The event can follow `partitions:lost`, because
-   * a member still commits its finished work if ZooKeeper turns out to have kept its session. It is not emitted when a
-   * member only renews an offset, so that Kafka does not expire it.
+   * These offsets have been stored by an automatic or a manual commit. The event is not emitted when a member only
+   * renews an offset, so that Kafka does not expire it.
+   *
+   * It can follow `partitions:lost`. With automatic commits and `offsets.storage=zookeeper`, a member of a ZooKeeper
+   * group still commits its finished work if ZooKeeper turns out to have kept its session. That commit is limited to
+   * 3 s, or 1 s in a shutdown, and the member warns if it fails.
    */
   'offsets:committed': {
     /**
@@ -165,7 +177,8 @@ export interface ConnectorEvents {
   };
   /**
    * The topic was deleted and created again. It is read from its first message, unless `auto.offset.reset` is `none`.
-   * Before Kafka 3.1, some of its messages can be repeated.
+   * Before Kafka 3.1, some of its messages can be repeated. With `group.protocol=consumer`, one member may still deliver
+   * the old topic's messages while another already reads the new one.
    */
   'topic:recreated': {
     /** The name of the topic. */

@@ -6,8 +6,10 @@ export interface SeekTarget extends TopicPartition {
    * Where to continue: an offset, the start of the log (`smallest` or `earliest`), its end (`largest` or `latest`), or
    * a Date. A Date means the first message with that timestamp or a later one, or the end of the log if there is no
    * such message. All following messages are delivered, even those with older timestamps. After compaction or
-   * `kafka-delete-records`, a Date can lead to an earlier message. A number is always an offset. If it lies before the
-   * start of the log, the partition continues as after retention.
+   * `kafka-delete-records`, a Date can lead to an earlier message. It can also lie beyond a transaction that is still
+   * open, and delivery then waits for that transaction to end.
+   *
+   * A number is always an offset. If it lies before the start of the log, the partition continues as after retention.
    */
   readonly nextOffset: number | 'smallest' | 'earliest' | 'largest' | 'latest' | Date;
 }

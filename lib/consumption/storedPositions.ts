@@ -21,6 +21,9 @@ type Source = Pick<Claim, 'store' | 'cluster'>;
 /**
  * Reads committed offsets, and tags each offset with the identity that its topic had just before the read. The tag
  * allows a stale offset to be dropped if the topic is later deleted and recreated.
+ *
+ * A member that has not noticed a recreation yet tags the new topic's offset as an old one. It then starts at the first
+ * message, and repeats what other members have read.
  */
 export async function readPositions(
   { store, cluster }: Source,

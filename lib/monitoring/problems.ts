@@ -38,7 +38,10 @@ export interface HealthProblem {
   readonly message: string;
   /** When the problem began. */
   readonly since: Date;
-  /** What to do about the problem. */
+  /**
+   * What to do about the problem. While a coordinator group rebalances without an error, the advice names a crashed
+   * member as the likely cause, although another member may only be slow to rejoin.
+   */
   readonly advice: string;
   /** The affected partitions. Empty if the problem concerns the member as a whole. */
   readonly partitions: readonly TopicPartition[];

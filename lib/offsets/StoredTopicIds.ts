@@ -121,6 +121,9 @@ export class StoredTopicIds {
   /**
    * Only the first member that notices a recreation writes the mark. A second write would invalidate offsets that
    * already belong to the new topic.
+   *
+   * The first write can do so too, if the topic was recreated before the group's first commit, and a new member has
+   * committed before an older one notices. That only repeats messages.
    */
   async #mark(topic: string, id: string): Promise<void> {
     const [node, hasBrokers] = await Promise.all([this.#read(topic), this.#hasRegisteredBrokers()]);

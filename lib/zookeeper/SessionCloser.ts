@@ -6,7 +6,10 @@ import { SessionRequests } from './sessionRequests';
 import type { ZookeeperClient } from './ZookeeperClient';
 import { ABSENT_PATH, IMPOSSIBLE_VERSION } from './ZookeeperHeartbeat';
 
-/** How long the last work may delay a close request. Other members may be waiting for the session's znodes. */
+/**
+ * How long the last work, which is the commit after a lost session, may delay a close request. Other members may be
+ * waiting for the session's znodes. In a shutdown, it gets only 1 s, which is half of the time limit for closing.
+ */
 export const LAST_WORK_MS = 3_000;
 
 /** A session whose lease is over, but which a server has accepted. The ensemble refuses its writes once it has expired. */

@@ -42,7 +42,8 @@ const EMPTY = Buffer.alloc(0);
 
 /**
  * The maximum pause before the client tries the list of servers again, after all of them have failed. It is short
- * enough that each server is tried more than once a second.
+ * enough that each server is tried more than once a second, so that a member rejoins within a second of ZooKeeper's
+ * return.
  */
 const MAX_PAUSE_MS = 400;
 
