@@ -7,7 +7,7 @@ import type { HostAddresses } from './HostAddresses';
 /**
  * A function that opens a plain TCP connection to a broker or a ZooKeeper server, for example through a proxy. The
  * connector adds TLS itself if it is configured. `host` is the configured or advertised name, not a resolved address.
- * `signal` is aborted if the connector abandons the attempt.
+ * `signal` is aborted if the connector abandons the attempt. A socket that you return after that is destroyed.
  */
 export type SocketFactory = (target: {
   readonly host: string;

@@ -302,7 +302,8 @@ export interface ConnectorConfig {
 
   /**
    * How long to wait for a broker to accept a connection or to respond. The timeout is extended while a
-   * response is still arriving.
+   * response is still arriving. Kafka 0.9 to 1.1 enforce a quota by delaying the response, so a fetch waits
+   * up to about five minutes for such a broker if it is reachable.
    * - Allowed: a whole number from 1 to 2147483647 (ms), at least the value of `fetch.wait.max.ms`
    * - Default: 30000
    * - Name in the Java consumer: `request.timeout.ms`

@@ -41,7 +41,10 @@ export const NOT_NEEDED: ReadonlyMap<string, string> = new Map([
     'sasl.login.refresh.*',
     'When the client logs in, it requests a new OAuth token if the current one is close to expiry.',
   ],
-  ['sasl.login.retry.*', 'A request for a token is retried with a built-in backoff.'],
+  [
+    'sasl.login.retry.*',
+    'A request for a token is retried with a built-in backoff, but only after a network error or the HTTP status 408, 429 or 5xx.',
+  ],
   [
     'sasl.oauthbearer.*',
     'Only those with their own section on this page are used. To log in with a JWT assertion, fetch the token yourself, and pass the constructor option `sasl: oauthBearer(yourFunction)`.',
