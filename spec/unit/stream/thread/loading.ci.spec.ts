@@ -35,13 +35,15 @@ async function runningLoop(options: ForEachInThreadOptions) {
   };
 }
 
+afterEach(() => jest.restoreAllMocks());
+
 it('loops that keep failing at a message stay STREAM_STALLED while the next one loads its module', async () => {
   await using running = await runningLoop({ onFailure: undefined });
   const { a, probe, stream, loop } = running;
   feedActions(a, 'fail');
   await loop;
   const now = performance.now.bind(performance);
-  using _later = jest.spyOn(performance, 'now').mockImplementation(() => now() + 30_000);
+  jest.spyOn(performance, 'now').mockImplementation(() => now() + 30_000);
   await expect(probe.read(stream, {})).rejects.toThrow();
 
   const next = probe.read(stream, {});
