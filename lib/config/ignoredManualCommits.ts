@@ -10,9 +10,6 @@ const SETTING = CONFIG_TABLE[AUTO_COMMIT];
 /** With this property set to false, librdkafka commits only the offsets that the application has marked as done. */
 const LIBRDKAFKA_OFFSET_STORE = 'enable.auto.offset.store';
 
-/** Matches the short name of other clients, however it is written. It is too far from the setting to count as a misspelling. */
-const SHORT_NAME = /^auto[._-]?commit$/i;
-
 /**
  * Returns an error message for each property that asks for manual commits, but has no effect. Automatic commits would
  * then include the messages that the application still buffers.
@@ -40,7 +37,7 @@ export function ignoredManualCommits(
 }
 
 function meansAutoCommit(name: string): boolean {
-  return name === LIBRDKAFKA_OFFSET_STORE || SHORT_NAME.test(name) || similarName(name) === AUTO_COMMIT;
+  return name === LIBRDKAFKA_OFFSET_STORE || similarName(name) === AUTO_COMMIT;
 }
 
 function isFalse(value: unknown): boolean {

@@ -16,8 +16,6 @@ describe.each([
 ])('a request for manual commits in %s', (_, group, winner, loser) => {
   describe.each([
     ['autoCommit', false],
-    ['auto.commit', false],
-    ['KAFKA_AUTO_COMMIT', 'false'],
     ['enable.auto.comit', 'false'],
     ['consumer.enable.auto.commit', 'false'],
     ['spring.kafka.consumer.enable-auto-commit', 'False '],
@@ -50,6 +48,7 @@ it.each([
   { autoCommit: '' },
   { 'enable.auto.offset.store': 'true' },
   { 'spring.datasource.hikari.auto-commit': 'false' },
+  { 'auto.commit': 'false', autocommit: false },
   { 'external.enable.auto.commit': 'false' },
   { 'allow.auto.create.topics': 'false' },
 ])('%j is no request for manual commits', (property) => {
