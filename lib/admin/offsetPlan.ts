@@ -1,3 +1,4 @@
+import { counted } from '../common/counted';
 import { excerpt } from '../common/excerpt';
 import { groupBy } from '../common/groupBy';
 import { orNull } from '../common/orError';
@@ -90,7 +91,7 @@ export function assertTimeSkipsNothing(changes: readonly OffsetChange[]): void {
     ([topic, ofTopic]) => `--topic ${topic}:${ofTopic.map(({ partition }) => partition).join()}`,
   );
   throw wrongArguments([
-    `this time would skip ${total} unread message${total === 1 ? '' : 's'} in ${namesOf(skipping)}, where the group ` +
+    `this time would skip ${counted(total, 'unread message')} in ${namesOf(skipping)}, where the group ` +
       'has not read that far. To skip unread messages, set skipUnread (--skip-unread)' +
       (others.length === 0
         ? ''

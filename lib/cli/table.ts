@@ -136,11 +136,6 @@ function padded({ isNumber }: Filled, text: string, width: number): string {
   return isNumber ? padding + text : text + padding;
 }
 
-/** Formats a count with its noun, such as `1 member` or `2 members`. */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 /** The first columns of each table that has a row per partition. */
 export const OFFSET_COLUMNS: readonly Column<DeletedOffset | OffsetChange | PartitionDescription>[] = [
   { title: 'GROUP', dropped: 'first', cell: ({ group }) => group },

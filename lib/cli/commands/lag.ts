@@ -8,12 +8,13 @@ import type {
   PartitionDescription,
 } from '../../admin/types';
 import { TWO_KINDS } from '../../admin/verify';
+import { counted } from '../../common/counted';
 import { shortList } from '../../common/partitionNames';
 import type { Logger } from '../../common/logger';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { required, usageError, type Values } from '../options';
 import { intervalMs } from '../optionValues';
-import { OFFSET_COLUMNS, counted, tableLines, type Column } from '../table';
+import { OFFSET_COLUMNS, tableLines, type Column } from '../table';
 
 const CHOOSE_STORE =
   'Say where the members commit, with --offsets-storage zookeeper or --offsets-storage kafka.';

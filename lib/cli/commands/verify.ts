@@ -1,7 +1,7 @@
 import type { Verification } from '../../admin/types';
+import { counted } from '../../common/counted';
 import { EXIT, type Command } from '../Command';
 import { required } from '../options';
-import { counted } from '../table';
 
 export const verify: Command = {
   summary: 'check that each partition has the right owner, and find stale nodes',

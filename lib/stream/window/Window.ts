@@ -3,9 +3,8 @@ import { keyOf } from '../../common/partitionNames';
 import type { MessageBatch, MessageWindow, TopicPartition } from '../../common/types';
 import type { UnfinishedWindow } from '../Loop';
 import type { PartitionTopicInfo } from '../partition/PartitionTopicInfo';
+import { DONE } from '../PullLoop';
 import { messagesOf } from './messagesOf';
-
-const DONE: IteratorResult<never, undefined> = { value: undefined, done: true };
 
 /**
  * The states of a window.
@@ -60,7 +59,7 @@ export class Window<K, V> implements UnfinishedWindow {
     const { periodMs } = source;
     const nowMs = Date.now();
     this.#source = source;
-    this.#startMs = periodMs === undefined ? nowMs : nowMs - (nowMs % periodMs);
+    this.#startMs = periodMs === undefined ? nowMs : periodStartAt(nowMs, periodMs);
     if (periodMs !== undefined) this.#endAfter(periodMs);
   }
 
@@ -109,7 +108,7 @@ export class Window<K, V> implements UnfinishedWindow {
   /** Ends the window if the clock has left its period. Its timer does not notice a step of the clock, or a suspension. */
   endIfOver(nowMs: number): void {
     const { periodMs } = this.#source;
-    if (periodMs !== undefined && nowMs - (nowMs % periodMs) !== this.#startMs) this.end();
+    if (periodMs !== undefined && periodStartAt(nowMs, periodMs) !== this.#startMs) this.end();
   }
 
   abort(reason: ConnectorError): void {
@@ -199,6 +198,10 @@ export class Window<K, V> implements UnfinishedWindow {
         'a failed write with a new loop. To finish a window early, call window.end() and read on',
     );
   }
+}
+
+function periodStartAt(nowMs: number, periodMs: number): number {
+  return nowMs - (nowMs % periodMs);
 }
 
 function rangeOf({ topic, partition, messages, nextOffset }: MessageBatch<unknown, unknown>): BatchRange {

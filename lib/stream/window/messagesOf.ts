@@ -1,4 +1,5 @@
 import type { Message, MessageBatch } from '../../common/types';
+import { DONE } from '../PullLoop';
 
 /**
  * Unpacks the batches of a window's reader. It asks for a batch only when it has handed out all earlier messages, so
@@ -33,7 +34,7 @@ export function messagesOf<K, V>(
       const value = messages[index];
       if (value === undefined) {
         request ??= nextBatch();
-        return request.then((hasMore) => (hasMore ? reader.next() : { value: undefined, done: true }));
+        return request.then((hasMore) => (hasMore ? reader.next() : DONE));
       }
       index += 1;
       return Promise.resolve({ value, done: false });
@@ -41,7 +42,7 @@ export function messagesOf<K, V>(
     return: async () => {
       messages = [];
       await batches.return?.();
-      return { value: undefined, done: true };
+      return DONE;
     },
     [Symbol.asyncIterator]: () => reader,
   };
