@@ -28,8 +28,8 @@ const BROKER_PROPERTIES = {
   'group.consumer.max.session.timeout.ms': String(SESSION_MS),
 };
 
-/** COORDINATOR_NOT_AVAILABLE, or UNKNOWN_MEMBER_ID from older brokers. */
-const DEAD_GROUP = /"errorCode":(15|25)\b/;
+/** COORDINATOR_NOT_AVAILABLE. Older brokers say UNKNOWN_MEMBER_ID, or INCONSISTENT_GROUP_PROTOCOL to a JoinGroup. */
+const DEAD_GROUP = /"errorCode":(15|23|25)\b/;
 
 const NOBODY = { memberId: '', epoch: -1 };
 const [NONE, SUBSCRIBED, BOTH] = [[], [TOPIC], [TOPIC, OTHER_TOPIC]];

@@ -6,18 +6,20 @@ import { GroupOffsets } from '../../support/GroupOffsets';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
 import { LONG_SESSION } from '../support/coordinators';
-
-const brokerProperties = { 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' };
+import { SHORT_RETENTION } from '../support/offsetExpiry';
 
 describe('partitions without new messages', () => {
   // At the same time, because they mostly wait.
   it.concurrent.each(['0.9.0.1', '0.10.2.2', '1.1.1'])(
     'keep their offsets beyond the retention on Kafka %s',
     async (kafka) => {
-      await using cluster = await startCluster({ on: 'real', kafka, brokerProperties });
+      await using cluster = await startCluster({ on: 'real', kafka, brokerProperties: SHORT_RETENTION });
       await using producer = new Producer({ brokers: cluster.brokers });
       await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 2 });
       const { name, topic } = group;
+      // Each check of the retention deletes the groups that have no members and no offsets. If it hits a group that its
+      // first JoinGroup has just created, Kafka 1.1 responds with INCONSISTENT_GROUP_PROTOCOL. An offset prevents that.
+      await new GroupOffsets(cluster.brokers, name).store(topic, 1, 0);
       const member = await group.join({ properties: { ...LONG_SESSION, 'auto.commit.interval.ms': 5_000 } });
       await group.settle(member);
       await group.whileQuiet(async () => {
