@@ -17,9 +17,10 @@ describe('partitions without new messages', () => {
       await using producer = new Producer({ brokers: cluster.brokers });
       await using group = await TestGroup.on(cluster, { ...LOADED, partitions: 2 });
       const { name, topic } = group;
+      const offsets = new GroupOffsets(cluster.brokers, name);
       // Each check of the retention deletes the groups that have no members and no offsets. If it hits a group that its
       // first JoinGroup has just created, Kafka 1.1 responds with INCONSISTENT_GROUP_PROTOCOL. An offset prevents that.
-      await new GroupOffsets(cluster.brokers, name).store(topic, 1, 0);
+      await offsets.store(topic, 1, 0);
       const member = await group.join({ properties: { ...LONG_SESSION, 'auto.commit.interval.ms': 5_000 } });
       await group.settle(member);
       await group.whileQuiet(async () => {
@@ -35,9 +36,7 @@ describe('partitions without new messages', () => {
           },
           { description: 'the end of the retention', timeoutMs: 180_000, intervalMs: 1_000 },
         );
-        expect(await new GroupOffsets(cluster.brokers, name).stored(topic, 0)).toBe(
-          await producer.offset(topic, 0),
-        );
+        expect(await offsets.stored(topic, 0)).toBe(await producer.offset(topic, 0));
         await member.stop();
       });
       await group.settle(await group.join({ properties: LONG_SESSION }));
