@@ -22,6 +22,7 @@ import {
   MIXED,
   partition,
   read,
+  REAL,
   rejected,
   REPEATED,
   SEEK,
@@ -105,6 +106,10 @@ export const WRONG = {
       MANUAL,
     ],
     'a commit that resolves without a write': [{ call: commitCall(300, 2) }],
+    'a commit that resolves before its write, on real servers': [
+      { call: commitCall(300, 2), sent: commit(310, 'A', 2) },
+      REAL,
+    ],
     'a commit that resolves after a refusal': [
       { call: commitCall(300, 2), sent: commit(301, 'A', 2, { outcome: 'refused' }) },
     ],
@@ -141,7 +146,11 @@ export const ALLOWED: Cases = {
   'a commit of the position that is stored already': [{ call: commitCall(160, 1) }],
   'such a commit just before that of a seek, on real servers': [
     { ...SOUGHT, newer: commit(300, 'A', 2), call: commitCall(700, 2, 'listed') },
-    { slackMs: 1 },
+    REAL,
+  ],
+  'a commit that a late commit of the stored offset has joined, just before the next one, on real servers': [
+    { ...commitDuringReplay(179), newer: commit(300, 'A', 2) },
+    REAL,
   ],
   'an earlier position that is ignored with a warning': [
     {

@@ -1,5 +1,4 @@
 import type { CommitCall } from './calls';
-import { realProxyDelayMs } from './exceptions';
 import { TRANSIT_MS, type History } from './History';
 import {
   lastOwnership,
@@ -11,7 +10,8 @@ import {
 
 /**
  * Describes a successful `commitOffsets` call for one partition: the position that the call asked to store, and the
- * commit requests that the test proxies had recorded by the end of the call.
+ * commit requests that the test proxies had recorded by the end of the call. That includes every response which the member
+ * has seen, also on real servers: a proxy records a response before it forwards it, and all processes share one clock.
  */
 export interface RequestedCommit {
   readonly partition: PartitionHistory;
@@ -21,9 +21,7 @@ export interface RequestedCommit {
   readonly owner: Ownership | undefined;
   /** That owner's last seek before the call. A seek that resolves during the call has not moved `position`. */
   readonly seek: Seek | undefined;
-  /** The time by which the proxies must have recorded every request that the call sent. */
-  readonly recordedMs: number;
-  /** The partition's commit requests from all members up to `recordedMs`, except refused ones and backups. */
+  /** The partition's commit requests from all members up to the end of the call, except refused ones and backups. */
   readonly sent: readonly Commit[];
   /** The successful commit requests of the calling member since it became the partition's owner. */
   readonly storedByCaller: readonly Commit[];
@@ -44,19 +42,18 @@ export function requestedCommit(
   const seek = partition.seeks.findLast(
     (one) => one.ownership === owner && history.precedes(one.end, call.entry),
   );
-  const recordedMs = endMs + realProxyDelayMs(history);
   // While a migrating group uses the coordinator, the copies in ZooKeeper are only a backup, and lag behind.
   const isBackup = (one: Commit): boolean =>
     one.isCopy && one.store === 'zookeeper' && owner?.side === 'coordinator';
   const sent = partition.commits.filter(
-    (one) => one.outcome !== 'refused' && one.sentMs <= recordedMs && !isBackup(one),
+    (one) => one.outcome !== 'refused' && one.sentMs <= endMs && !isBackup(one),
   );
   const storedByCaller = sent.filter(
     (one) =>
       one.member === member &&
       one.outcome === 'stored' &&
       one.sentMs >= (owner?.fromMs ?? 0) &&
-      one.atMs <= recordedMs,
+      one.atMs <= endMs,
   );
   // A response that passes the proxy just before the call begins reaches the member during the call. Add the transit
   // time so that such a commit counts, too.
@@ -70,7 +67,6 @@ export function requestedCommit(
     position,
     owner,
     seek,
-    recordedMs,
     sent,
     storedByCaller,
     storedDuringCall,

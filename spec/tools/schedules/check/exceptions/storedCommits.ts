@@ -21,12 +21,6 @@ import { hadFaultOrStall } from './measurement';
 import { refusedSeekBefore } from './repeats';
 
 /**
- * On real servers, accepts a commit request that is recorded up to 350 ms after `commitOffsets` has resolved.
- * Limit of the measurement: a real proxy runs in another process than the member, and may record a request late.
- */
-export const realProxyDelayMs = tolerance(({ rules }) => (rules.slackMs > 0 ? CALL_LIMIT_MS : 0));
-
-/**
  * Allows `commitOffsets` to resolve without storing its offset, if the member stored a higher offset during the call.
  * Overlapping commits are merged, and only the highest offset is stored.
  */
@@ -75,12 +69,12 @@ export const lateCommitHasStoredOffset = exception(
  * position from after that seek is stored instead. The later commit wins, even with a lower offset.
  */
 export const positionAfterSeekReplacesCommit = exception(
-  (_history, { partition, call, owner, recordedMs, storedDuringCall, current = -1 }: RequestedCommit) =>
+  (_history, { partition, call, owner, storedDuringCall, current = -1 }: RequestedCommit) =>
     partition.seeks
       .filter((seek) => seek.ownership === owner && seek.atMs >= call.atMs && seek.atMs <= call.endMs)
       .some((seek) =>
         [current, ...storedDuringCall].some(
-          (offset) => offset >= seek.position && offset <= furthestPosition(partition, seek, recordedMs),
+          (offset) => offset >= seek.position && offset <= furthestPosition(partition, seek, call.endMs),
         ),
       ),
 );
