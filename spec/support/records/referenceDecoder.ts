@@ -167,7 +167,7 @@ export class ReferenceDecoder {
     const inner = this.#inflated({ codec, magic, payload: message.value }, null, offset);
     for (const one of readInnerSet(inner, magic, offset)) {
       if (one.offset < this.#nextOffset) continue;
-      this.#message(one.entry, one.offset, magic === 0 ? time : message, depth + 1);
+      this.#message(one.entry, one.offset, magic === 0 ? null : message, depth + 1);
     }
   }
 

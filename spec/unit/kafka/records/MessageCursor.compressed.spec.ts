@@ -2,6 +2,7 @@ import { gzipSync } from 'node:zlib';
 
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { SNAPPY } from '../../../support/records/compress';
+import { decodeByReference } from '../../../support/records/referenceDecoder';
 import { snappyBlock, snappyXerial } from '../../../support/records/writeSnappy';
 import {
   APPEND_TIME,
@@ -110,6 +111,17 @@ describe('MessageCursor in compressed sets', () => {
       { offset: 7, timestamp: 101, timestampType: 'create' },
       { offset: 8, timestamp: 4000, timestampType: 'append' },
       { offset: 9, timestamp: 4000, timestampType: 'append' },
+    ]);
+  });
+
+  it('passes no timestamp through a wrapper of format 0, and neither does the reference decoder', () => {
+    const old = wrapper({ offset: 0, magic: 0 }, inner([0]));
+    const set = wrapper({ offset: 0, timestamp: 4000, attributes: APPEND_TIME }, old);
+    const options = { fromOffset: 0n, maxInflatedBytes: 1000, aborted: [], zstd: jest.fn() };
+
+    expect(readAll(set).messages).toMatchObject([{ timestamp: 100, timestampType: 'create' }]);
+    expect(decodeByReference(set, options).messages).toMatchObject([
+      { timestamp: 100n, timestampType: 'create' },
     ]);
   });
 
