@@ -149,7 +149,7 @@ export const ALLOWED: Cases = {
     REAL,
   ],
   'a commit that a late commit of the stored offset has joined, just before the next one, on real servers': [
-    { ...commitDuringReplay(179), newer: commit(300, 'A', 2) },
+    { ...commitDuringReplay(179), newer: commit(300, 'A', 2, { atMs: 600 }) },
     REAL,
   ],
   'an earlier position that is ignored with a warning': [
