@@ -104,6 +104,14 @@ describe.each(['messages', 'batches'] as const)('the reader of window.%s()', (me
     expect(await outcomeWith(read)).toMatchObject({ ...UNFINISHED, warnings, failedCalls: 1 });
   });
 
+  it('refuses a call of next() while another one waits', async () => {
+    const outcome = await outcomeWith((open) => {
+      const reader = open()[Symbol.asyncIterator]();
+      return Promise.all([reader.next(), reader.next()]);
+    });
+    expect(outcome).toMatchObject({ error: { code: 'STREAM_BUSY' }, processed: [0, 0], failedCalls: 1 });
+  });
+
   it('leaves the window unprocessed if it is a Readable that is destroyed while it waits', async () => {
     const read = async (window: MessageWindow): Promise<void> => {
       const readable = Readable.from(window[method](), { highWaterMark: 100 }).on('readable', () => null);
@@ -121,15 +129,6 @@ describe.each(['messages', 'batches'] as const)('the reader of window.%s()', (me
     );
     expect({ error, processed: processed() }).toMatchObject(UNFINISHED);
   });
-});
-
-it('window.messages() hands each message to one of several overlapping calls of next(), in order', async () => {
-  const outcome = await outcomeOf(async (window, see) => {
-    const reader = window.messages();
-    const results = await Promise.all([1, 2, 3, 4, 5].map(() => reader.next()));
-    for (const result of results) if (result.done !== true) see(result.value);
-  });
-  expect(outcome).toMatchObject(FINISHED);
 });
 
 it('a window is not iterable itself, so a loop that takes its batches for messages commits nothing', async () => {
