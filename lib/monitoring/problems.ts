@@ -10,6 +10,7 @@ import type { TopicPartition } from '../common/types';
  * - If new loops keep failing at a message, `STREAM_STALLED` lasts until that message or its window is processed, or
  *   its partition is paused, sought or given up. It also ends after 30 s without a failure, or after twice the time
  *   between the last two failures, if that is longer. A window that a rebalance interrupts has not failed.
+ * - Failures in different partitions count together once three loops have failed without finishing any message.
  * - `NO_TOPIC` can take 30 s longer to appear or clear if the metadata comes from the brokers, as in a coordinator group.
  * - `NO_SESSION` clears only when the member has rejoined, which slow work can delay by `rebalance.drain.timeout.ms`.
  */

@@ -2,9 +2,10 @@ import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
 import { forEachWindow, type KafkaStream } from '../../../lib';
+import { ConnectorError } from '../../../lib/common/errors';
 import { streamSymptoms } from '../../../lib/monitoring/partitionSymptoms';
 import { ALL } from '../../../lib/stream/partition/PartitionTopicInfo';
-import { feed, halt, restart } from '../stream/support/parts';
+import { feed, halt, infoOf, restart } from '../stream/support/parts';
 import { recordingParts } from '../stream/support/recordingParts';
 import { pass, useStoppedClock } from '../stream/support/stoppedClock';
 import { LONG_PERIOD_MS, WindowSink } from '../stream/support/WindowSink';
@@ -17,6 +18,13 @@ type Loop = (stream: KafkaStream, work: () => void) => Promise<void>;
 
 const LOOPS = {
   forEach: (stream, work) => stream.forEach(work),
+  'forEach, in its notBefore': (stream, work) =>
+    stream.forEach(() => undefined, {
+      notBefore: () => {
+        work();
+        return 0;
+      },
+    }),
   forEachBatch: (stream, work) => stream.forEachBatch(work),
   'for await': async (stream, work) => {
     for await (const _ of stream) work();
@@ -45,7 +53,7 @@ useStoppedClock();
 
 function setUp(loop: Loop = LOOPS.forEachWindow) {
   const parts = recordingParts({ commitsAutomatically: true });
-  const { stream, a, b } = parts;
+  const { stream, a } = parts;
   /** Starts a loop, and gives it the next message of partition 0. */
   const runLoop = async (work: () => void): Promise<void> => {
     const position = a.finishedOffset;
@@ -66,7 +74,9 @@ function setUp(loop: Loop = LOOPS.forEachWindow) {
       }
     },
     reported: () =>
-      [...streamSymptoms([stream], [a, b])].filter(({ message }) => message.includes('keep failing')),
+      [...streamSymptoms([stream], stream.queue.partitions)].filter(({ message }) =>
+        message.includes('keep failing'),
+      ),
   };
 }
 
@@ -103,6 +113,58 @@ describe.each(Object.entries(LOOPS))('new loops of %s that keep failing at the s
       await pass(1_000);
     }
     expect(reported()).toEqual([]);
+  });
+});
+
+/** A stream whose partitions all have messages, so that a new loop may begin with any of them. */
+function setUpBacklog(loop: Loop, partitionCount: number) {
+  const parts = setUp(loop);
+  const { queue } = parts.stream;
+  for (let partition = 2; partition < partitionCount; partition += 1) infoOf(queue, { partition });
+  for (const partition of queue.partitions) feed(partition, 1);
+  return parts;
+}
+
+describe('new loops that fail in changing partitions', () => {
+  const failsAtOnce: Loop = (stream, work) => forEachWindow(stream, work, { periodMs: LONG_PERIOD_MS });
+
+  it.each([
+    ['for await', LOOPS['for await']],
+    ['forEachWindow', failsAtOnce],
+  ])('are STREAM_STALLED after 30 s of %s', async (_, loop) => {
+    const { failAfter, reported } = setUpBacklog(loop, 50);
+    await failAfter(...seconds(29));
+    expect(reported()).toEqual([]);
+    await failAfter(...seconds(2));
+    expect(reported()).toHaveLength(1);
+  });
+
+  it('are no longer STREAM_STALLED 30 s after the last failure', async () => {
+    const { stream, failAfter, reported } = setUpBacklog(failsAtOnce, 31);
+    await failAfter(...seconds(31));
+    void LOOPS.forEachWindow(stream, () => undefined);
+    await pass(29_999);
+    expect(reported()).toHaveLength(1);
+    await pass(1);
+    expect(reported()).toEqual([]);
+  });
+
+  it('are not STREAM_STALLED before their third failure', async () => {
+    const { failAfter, reported } = setUpBacklog(failsAtOnce, 50);
+    await failAfter(31_000);
+    expect(reported()).toEqual([]);
+    await failAfter();
+    expect(reported()).toHaveLength(1);
+  });
+
+  it('are not STREAM_STALLED if the stream finishes messages between the failures', async () => {
+    const { runLoop, reported, warnings } = setUpBacklog(LOOPS['for await'], 50);
+    for (let loops = 0; loops < 10; loops += 1) {
+      await runLoop(jest.fn(fail).mockImplementationOnce(() => undefined as never));
+      await pass(10_000);
+      expect(reported()).toEqual([]);
+    }
+    expect(warnings).toEqual([expect.stringContaining('was left at offset 0')]);
   });
 });
 
@@ -151,6 +213,17 @@ describe('the report of failing loops', () => {
     await failAfter(10_000);
     await runLoop(() => undefined);
     await pass(25_000);
+    expect(reported()).toEqual([]);
+  });
+
+  it('does not count a partition that cannot be read, which each rebalance tries again', async () => {
+    const { stream, a, reported } = setUp();
+    for (const ms of [31_000, 0]) {
+      a.fail(new ConnectorError('MESSAGE_CORRUPT', 'the checksum is wrong'));
+      await expect(stream.forEach(fail)).rejects.toThrow('checksum');
+      restart(stream, halt(stream));
+      await pass(ms);
+    }
     expect(reported()).toEqual([]);
   });
 

@@ -140,6 +140,26 @@ describe('a replacement thread', () => {
 });
 
 describe('the first thread', () => {
+  it('makes the partitions with messages STREAM_STALLED if it fails to load in one loop after another', async () => {
+    const { stream, a, b } = recordingParts();
+    using probe = new ThreadProbe();
+    probe.failLoads(2);
+    feedActions(a, 'ok');
+    await expect(probe.read(stream)).rejects.toThrow('the database is down');
+    const now = performance.now.bind(performance);
+    jest.spyOn(performance, 'now').mockImplementation(() => now() + 30_000);
+    await expect(probe.read(stream)).rejects.toThrow('the database is down');
+    const failing = () =>
+      [...streamSymptoms([stream], [a, b])].filter(({ message }) => message.includes('keep failing'));
+    expect(failing()).toMatchObject([{ code: 'STREAM_STALLED', partitions: [{ partition: 0 }] }]);
+
+    const loop = probe.read(stream);
+    await untilProcessed(a, 1);
+    expect(failing()).toEqual([]);
+    stream.close();
+    await loop;
+  });
+
   it('counts as stalled until it has loaded', async () => {
     const { stream, a } = recordingParts();
     using probe = new ThreadProbe();
