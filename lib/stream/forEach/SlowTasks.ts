@@ -119,8 +119,8 @@ function slowestOf({ oldest, running }: PartitionWork): Task | undefined {
   return oldest?.state === 'running' ? oldest : running[0];
 }
 
-function consequenceOf({ isVoid }: Task, { isFull }: PartitionWork): string {
-  if (isVoid)
+function consequenceOf({ isStale }: Task, { isFull }: PartitionWork): string {
+  if (isStale)
     return 'Its result is no longer needed, but later messages may be waiting for the call to return';
   return isFull
     ? 'The partition is paused until this call returns, because too many later messages ' +
