@@ -137,7 +137,8 @@ export class ConnectionLogin {
     const [missing, limitMs] =
       next === 'waiting' ? ['response to', responseTimeoutMs] : ['token for', tokenTimeoutMs];
     const why = `no ${missing} the ${sasl.mechanism} login within ${Math.round(limitMs)} ms`;
-    this.#timer = new ResponseTimer(limitMs, () => this.#fail({ why }));
+    const timeoutMs = next === 'waiting' ? limitMs : undefined;
+    this.#timer = new ResponseTimer(limitMs, () => this.#fail({ why, timeoutMs }));
   }
 }
 

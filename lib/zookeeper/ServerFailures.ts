@@ -13,6 +13,8 @@ export interface ServerFailure {
    * `possible` means that a network problem could also explain the failure.
    */
   readonly refusal?: 'certain' | 'possible';
+  /** Set if the server has not responded within this timeout. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** The step that a connection attempt is waiting for. */
@@ -92,6 +94,11 @@ export class ServerFailures {
       ([why, failures]) => `${failures.map(([place]) => place).join(', ')}: ${why}`,
     );
     return all.length === 0 ? '' : ` (${all.join('; ')})`;
+  }
+
+  /** True if the last attempt at some address has timed out after waiting at least `ms` for a response. */
+  hasWaited(ms: number): boolean {
+    return [...this.#last.values()].some(({ timeoutMs }) => timeoutMs !== undefined && timeoutMs >= ms);
   }
 
   get isRefusedByAny(): boolean {

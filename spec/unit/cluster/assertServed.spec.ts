@@ -82,6 +82,40 @@ describe('the check whether brokers accept this client', () => {
     await expect(wrong).rejects.toMatchObject({ code: 'BROKER_ERROR', cause: refused });
   });
 
+  describe('with only bootstrap servers', () => {
+    const settings = { 'bootstrap.servers': 'b1:1,b2:1' };
+
+    it('waits for a slow broker, although another one is down', async () => {
+      const network = new FakeNetwork(2);
+      network.node(1).isDown = true;
+      network.node(2).connectMs = 25_000;
+      await check(network.connect, {}, settings);
+      expect(network.open).toEqual(['b2']);
+    });
+
+    it('replaces a connection that hangs after 10 s', async () => {
+      const network = new FakeNetwork(2);
+      network.setAll({ connectMs: NEVER });
+      setTimeout(() => network.setAll({ connectMs: 0 }), 1_000);
+      const startedMs = performance.now();
+      await check(network.connect, {}, settings);
+      expect(performance.now() - startedMs).toBeCloseTo(10_000, -2);
+    });
+
+    it('does not wait for a slow broker after a refusal', async () => {
+      const network = new FakeNetwork(2);
+      network.setAll({ connectMs: 25_000 });
+      await expect(check(refusing(network), {}, settings)).rejects.toMatchObject({ cause: refused });
+    });
+  });
+
+  it('does not wait for slow brokers that are registered', async () => {
+    const network = new FakeNetwork(2);
+    network.setAll({ connectMs: 25_000 });
+    await check(network.connect, SECURED, SSL);
+    expect(network.connections).toEqual([]);
+  });
+
   it('succeeds with a warning if no broker is registered', async () => {
     await expect(check(new FakeNetwork().connect, {})).resolves.toEqual([
       expect.stringContaining('no broker is registered in /brokers/ids'),

@@ -3,7 +3,7 @@ import { digestMd5Login } from '../../../lib/security/sasl/digestMd5Login';
 import type { SaslExchange, SaslLogin } from '../../../lib/security/sasl/SaslExchange';
 import { ZookeeperSession, type SessionOptions } from '../../../lib/zookeeper/ZookeeperSession';
 import { waitFor } from '../../support/waitFor';
-import { framed, ints, UnusualServer } from './support/UnusualServer';
+import { framed, ints, responseFrame, UnusualServer } from './support/UnusualServer';
 
 /* What real servers do is in real/security/zookeeper*.spec.ts. */
 
@@ -84,6 +84,19 @@ describe('a login to ZooKeeper', () => {
   it('starts again if the server does not respond', async () => {
     respond(null);
     await open(loginWith(), { sessionTimeoutMs: 1000 });
+    expect(signals.length).toBeGreaterThan(1);
+  });
+
+  it('gets more time after each timeout, so that a slow server is reached', async () => {
+    const usual = server.respond;
+    server.respond = (request) => {
+      if (request.type !== SASL) return usual(request);
+      setTimeout(() => request.socket.write(responseFrame(1, token(''))), 250);
+      return null;
+    };
+    // With nine servers, the first attempt gets 100 ms.
+    const servers = Array.from({ length: 9 }, () => server.address).join();
+    await open(loginWith(), { servers, sessionTimeoutMs: 1000, connectionTimeoutMs: 20_000 });
     expect(signals.length).toBeGreaterThan(1);
   });
 
