@@ -77,6 +77,11 @@ export async function zkconsumerWith(settings: object, line: string): ReturnType
   }
 }
 
+/** Returns the rows that `export-offsets` has printed, without the comments that give their log ids. */
+export function exportedRows({ stdout }: Printed): string {
+  return stdout.replace(/^#.*\n/gm, '');
+}
+
 /** Parses a printed table into one object per row, keyed by the column titles. */
 export function rowsOf(table: string): Record<string, string>[] {
   const [titles = [], ...rows] = table

@@ -112,7 +112,7 @@ it('import-offsets reads standard input, and warns if the offsets belong to anot
     code: 0,
     stderr: containing('Warning: Standard input has the offsets of group "billing"'),
   });
-  expect(await admin.exportOffsets('copy')).toEqual([{ topic: 'orders', partition: 0, nextOffset: 1 }]);
+  expect(await admin.exportOffsets('copy')).toMatchObject([{ topic: 'orders', partition: 0, nextOffset: 1 }]);
   expect(await zkconsumer(command)).toMatchObject({ code: 2, stderr: containing('no offsets') });
   expect(await startZkconsumer(command, { stdin: new PassThrough() }).stop()).toBe(130);
 });

@@ -2,7 +2,7 @@ import { GroupAdmin } from '../../../lib/admin';
 import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { STORES } from '../../support/group/MigratingGroup';
-import { columnsOf, containing, zkconsumer } from '../../support/zkconsumer';
+import { columnsOf, containing, exportedRows, zkconsumer } from '../../support/zkconsumer';
 
 const RESET = 'reset-offsets --all-topics --to-offset 1 --execute';
 
@@ -33,7 +33,7 @@ it.each([
   });
 
   await group.join({ properties: STORES[store], consume: false });
-  expect((await group.run('export-offsets')).stdout).toBe(`t,0,${offset}\nt,1,${offset}\n`);
+  expect(exportedRows(await group.run('export-offsets'))).toBe(`t,0,${offset}\nt,1,${offset}\n`);
   expect(await group.admin.describeGroup('g')).toMatchObject({
     kind: 'zookeeper',
     migrationPhase: 'zookeeper',
@@ -86,12 +86,12 @@ describe('after the switch', () => {
     ]);
     expect(await group.run('export-offsets --offsets-storage zookeeper')).toEqual({
       code: 0,
-      stdout: 't,0,5\nt,1,5\n',
+      stdout: containing('t,0,5\nt,1,5\n'),
       stderr: containing('offsets.storage (--offsets-storage) is ignored'),
     });
     // Where Kafka has none, the copy counts.
     await group.run('delete-group --offsets-storage kafka --execute');
-    expect((await group.run('export-offsets')).stdout).toBe('t,0,7\nt,1,5\n');
+    expect(exportedRows(await group.run('export-offsets'))).toBe('t,0,7\nt,1,5\n');
   });
 
   it("does not count ZooKeeper's offsets while the coordinator is down", async () => {
@@ -173,7 +173,7 @@ it("counts ZooKeeper's offsets of a stopped group that has come back", async () 
   await group.leave(await group.joinAndSwitch());
   await group.admin.switchToZookeeper('g');
   await group.inZookeeper((zookeeper) => zookeeper.set(group.offset(0), '2'));
-  expect((await group.run('export-offsets')).stdout).toBe('t,0,2\nt,1,5\n');
+  expect(exportedRows(await group.run('export-offsets'))).toBe('t,0,2\nt,1,5\n');
   expect(await group.admin.describeGroup('g')).toMatchObject({ kind: 'zookeeper', lag: 3 });
   await group.run(RESET);
   expect(group.inKafka).toEqual(['1', '1']);

@@ -2,7 +2,8 @@ import { Readable } from 'node:stream';
 
 import { GroupAdmin } from '../../../lib/admin';
 import { startCluster, type Started } from '../../support/cluster/startCluster';
-import { keywords } from '../../support/keywords';
+import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
+import { keywords, withKeywords } from '../../support/keywords';
 import {
   BATCH_ATTRIBUTES_AT,
   BATCH_LENGTH_AT,
@@ -11,7 +12,7 @@ import {
   finishBatch,
   TRANSACTIONAL_BIT,
 } from '../../support/records/encodeBatch';
-import { columnsOf, containing, LONG_TIMEOUT, zkconsumer } from '../../support/zkconsumer';
+import { columnsOf, containing, exportedRows, LONG_TIMEOUT, zkconsumer } from '../../support/zkconsumer';
 
 /* What resets and imports do about unread messages. The group starts at offset 5 of t/0, and has no offset in t/1. */
 
@@ -52,7 +53,7 @@ function reset(options: string): ReturnType<typeof zkconsumer> {
 }
 
 async function offsets(): Promise<string> {
-  return (await run('export-offsets')).stdout;
+  return exportedRows(await run('export-offsets'));
 }
 
 beforeEach(async () => {
@@ -150,11 +151,30 @@ describe('a reset by time', () => {
     });
   });
 
-  it('gives a group its first offsets in a topic', async () => {
+  it('lets a group without offsets start anywhere, and counts the messages before that', async () => {
+    await run('delete-group --execute');
+    expect(await reset('-t t --to-datetime 2020-01-01T08:00')).toMatchObject({
+      code: 0,
+      stderr: containing('skip 16 unread messages'),
+    });
+    expect(await offsets()).toBe('t,0,8\nt,1,8\n');
+  });
+
+  it('does not skip the messages of a topic that it adds to a group', async () => {
     await reset('-t other --to-offset 0');
     await run('delete-offsets -t t --execute');
-    expect(await reset('-t t --to-datetime 2020-01-01T08:00')).toMatchObject({ code: 0 });
-    expect(await offsets()).toBe('other,0,0\nt,0,8\nt,1,8\n');
+    expect(await reset('-t t --to-datetime 2020-01-01T08:00')).toMatchObject({
+      code: 2,
+      stderr: containing('16 unread messages in t/0, t/1,'),
+    });
+    expect(await offsets()).toBe('other,0,0\n');
+  });
+
+  it('has advice that leaves no partition without an offset', async () => {
+    const { stderr } = await reset('-t t --to-datetime 2020-01-01T02:00');
+    await reset(`${/select instead (.*)/.exec(stderr)?.[1]} --to-datetime 2020-01-01T02:00`);
+    await run(/reset-offsets .*/.exec(stderr)?.[0] ?? '');
+    expect(await offsets()).toBe('t,0,2\nt,1,0\n');
   });
 
   it('does not skip the messages of a partition that has no offset yet', async () => {
@@ -174,12 +194,61 @@ describe('a reset by time', () => {
   });
 });
 
+describe('a file without log ids', () => {
+  const load = (input: string, options = ''): ReturnType<typeof zkconsumer> =>
+    run(`import-offsets --from-file - --execute${options}`, { input });
+
+  it.each([
+    ['t,0,9', '4 unread messages in t/0,'],
+    ['t,0,5\nt,1,2', '2 unread messages in t/1,'],
+  ])('is refused with %j, which would skip %s', async (input, what) => {
+    expect(await load(input)).toMatchObject({ code: 2, stderr: containing(`would skip ${what}`) });
+    expect(await offsets()).toBe('t,0,5\n');
+    expect(await load(input, ' --skip-unread')).toMatchObject({ code: 0 });
+    expect(await offsets()).toBe(`${input}\n`);
+  });
+
+  it('rewinds a group without a warning', async () => {
+    const { stderr } = await load('t,0,2');
+    expect([stderr, await offsets()]).toEqual([expect.not.stringContaining('Warning'), 't,0,2\n']);
+  });
+
+  it('may start anywhere in a store without offsets, with a warning', async () => {
+    expect(
+      await run('import-offsets --from-file - --execute', { store: 'kafka', input: 't,0,9' }),
+    ).toMatchObject({
+      code: 0,
+      stderr: containing('no log id shows that the offsets for t/0 belong to this log'),
+    });
+  });
+
+  it('has the topics and partitions named that it lacks', async () => {
+    await reset('-t t:1 -t other --to-earliest');
+    expect((await load('t,0,2')).stderr).toContain(
+      'the import has no offsets for other, t/1, so the group keeps',
+    );
+  });
+});
+
+it.each(['reset-offsets -t t:0 --by-duration 1h', 'import-offsets --from-file -'])(
+  'a dry run of %s only warns of a skip while the group runs, because its commits lag behind',
+  async (line) => {
+    await using zookeeper = await ZookeeperAdmin.connect(cluster.zookeeperConnect);
+    const registration = { version: 1, subscription: { t: 1 }, pattern: 'static', timestamp: '1' };
+    await zookeeper.mkdirp('/consumers/g/ids');
+    await zookeeper.create('/consumers/g/ids/g_1', JSON.stringify(registration), { ephemeral: true });
+    const { code, stderr } = await run(`${line} --dry-run`, { input: 't,0,10' });
+    expect([code, stderr]).toEqual([0, withKeywords('last commits … 5 unread messages … plan again')]);
+    expect(stderr).not.toContain('--skip-unread');
+  },
+);
+
 describe('a plan', () => {
   it.each([
     ['reset-offsets -t t:0 --to-earliest', '0 unread messages'],
     ['reset-offsets -t t:0 --shift-by 1', '1 unread message'],
     ['reset-offsets -t t --to-latest', '15 unread messages'],
-    ['import-offsets --from-file - --dry-run', '4 unread messages'],
+    ['import-offsets --from-file - --dry-run --skip-unread', '4 unread messages'],
   ])('of %s says that it skips %s', async (line, count) => {
     const plan = await run(line, { input: 't,0,9' });
     expect(plan).toMatchObject({ code: 0, stderr: containing(`The new offsets skip ${count}.`) });
@@ -197,7 +266,7 @@ describe('a plan', () => {
 describe.each(['import-offsets', 'reset-offsets'])('%s --from-file for a recreated topic', (command) => {
   const copyToKafka = async (options = ''): ReturnType<typeof zkconsumer> =>
     run(`${command} --from-file - --execute${options}`, { store: 'kafka', input: await offsets() });
-  const inKafka = async (): Promise<string> => (await run('export-offsets', { store: 'kafka' })).stdout;
+  const inKafka = async (): Promise<string> => exportedRows(await run('export-offsets', { store: 'kafka' }));
 
   beforeEach(recreate);
 

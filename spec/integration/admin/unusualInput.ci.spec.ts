@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
 import { precompile } from '../../support/precompile';
-import { zkconsumer } from '../../support/zkconsumer';
+import { exportedRows, zkconsumer } from '../../support/zkconsumer';
 
 precompile('lib/cli/runCommandLine.ts');
 
@@ -39,12 +39,13 @@ it('export-offsets leaves out znodes that are no topic names, even while the bro
   });
   await cluster.stopBroker(1);
 
-  const { stdout, stderr } = await zkconsumer(
+  const printed = await zkconsumer(
     `export-offsets --zookeeper ${group.zookeeperConnect} -G g --offsets-storage zookeeper`,
   );
 
-  expect(stdout).toBe('t,0,7\n');
-  expect(stderr).toContain('2 offsets are left out');
+  expect(exportedRows(printed)).toBe('t,0,7\n');
+  expect(printed.stdout).not.toMatch(/=1|other/);
+  expect(printed.stderr).toContain('2 offsets are left out');
 });
 
 it("a line break in a group's name does not start a line of an error", async () => {

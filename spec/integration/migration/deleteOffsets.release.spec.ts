@@ -1,6 +1,6 @@
 import { startCluster } from '../../support/cluster/startCluster';
 import { CommandedGroup } from '../../support/group/CommandedGroup';
-import { columnsOf, containing } from '../../support/zkconsumer';
+import { columnsOf, containing, exportedRows } from '../../support/zkconsumer';
 
 it('deletes the offsets of a switched group with their copy, so that the way back does not restore them', async () => {
   await using cluster = await startCluster({ topics: { old: 2 } });
@@ -19,5 +19,5 @@ it('deletes the offsets of a switched group with their copy, so that the way bac
   expect(group.nodes).toContain(group.paths.owner('old', 0));
   expect(await group.run('verify')).toMatchObject({ code: 0 });
   expect(await group.run('migrate back --wait')).toMatchObject({ code: 0 });
-  expect((await group.run('export-offsets')).stdout).toBe('t,0,5\nt,1,5\n');
+  expect(exportedRows(await group.run('export-offsets'))).toBe('t,0,5\nt,1,5\n');
 });

@@ -85,7 +85,7 @@ describe('reset-offsets and import-offsets', () => {
       { 'bootstrap.servers': group.bootstrapServers },
       { ...LONG_TIMEOUT, logger: { ...silentLogger, warn } },
     );
-    await admin.importOffsets('g', [{ topic: 't', partition: 0, nextOffset: 1 }]);
+    await admin.importOffsets('g', [{ topic: 't', partition: 0, nextOffset: 0 }]);
     expect(warn.mock.calls.join()).toMatch(warning);
     await group.run('delete-group --offsets-storage kafka --execute');
     const after = await group.run(`${RESET} --offsets-storage kafka`);

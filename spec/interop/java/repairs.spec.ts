@@ -7,7 +7,7 @@ import type { BasicCluster } from '../../support/cluster/TestCluster';
 import { joinStatic } from '../../support/members/joinStatic';
 import { Producer } from '../../support/produce/Producer';
 import { waitFor } from '../../support/waitFor';
-import { columnsOf, containing, zkconsumer } from '../../support/zkconsumer';
+import { columnsOf, containing, exportedRows, zkconsumer } from '../../support/zkconsumer';
 import { describeWithJvm } from '../support/jvmTools';
 
 /** So that only the removal can free a member's partitions. */
@@ -93,11 +93,11 @@ describe.each([
       `--bootstrap-server ${servers} --describe --all-groups --timeout 60000`.split(' '),
     );
     expect(await zkconsumer(`delete-offsets ${group} -t old --execute`)).toMatchObject({ code: 0 });
-    expect((await zkconsumer(`export-offsets ${group}`)).stdout).toBe('');
+    expect(exportedRows(await zkconsumer(`export-offsets ${group}`))).toBe('');
     const stdin = Readable.from([Buffer.from(stdout)]);
     const { stderr } = await zkconsumer(`import-offsets ${group} --from-file - --execute`, { stdin });
     expect(stderr).toContain('Wrote 2 offsets');
     expect(stderr).not.toContain('unknown columns');
-    expect((await zkconsumer(`export-offsets ${group}`)).stdout).toBe('old,0,1\nold,1,1\n');
+    expect(exportedRows(await zkconsumer(`export-offsets ${group}`))).toBe('old,0,1\nold,1,1\n');
   });
 });

@@ -24,6 +24,10 @@ it.each<[string, () => unknown]>([
   ],
   ['waitMs: got 0', () => admin.switchToCoordinator('g', { waitMs: 0 })],
   ['"wait"', () => admin.migrationStatus('g', { wait: true } as never)],
+  [
+    'the logId of t/0 is damaged',
+    () => admin.importOffsets('g', [{ topic: 't', partition: 0, nextOffset: 1, logId: 'x' }]),
+  ],
   ['nextOffset of t/0', () => admin.importOffsets('g', [{ topic: 't', partition: 0, offset: 1 } as never])],
 ])('GroupAdmin rejects invalid arguments before it connects: %s', async (text, call) => {
   await expect(Promise.resolve().then(call)).rejects.toThrow(text);

@@ -207,6 +207,53 @@ it.each([
   await expect(load(piece.repeat(1000) + 'x'.repeat(100_000))).rejects.toThrow(reason);
 });
 
+describe('log ids', () => {
+  const ID = 'MkU3OEVBNTcwNTJENDM2Qg/id:PreZO890S7uZJlD5icjHIQ+zk:1767225600000:1767312000000';
+  const EXPORTED = [
+    ...OFFSETS.map((at) => ({ ...at, logId: ID })),
+    { topic: 'refunds', partition: 0, nextOffset: 3, logId: '/deleted' },
+    { topic: 'refunds', partition: 1, nextOffset: 4 },
+  ];
+  const LINES = [
+    'orders,0,12',
+    'orders,1,0',
+    'refunds,0,3',
+    'refunds,1,4',
+    `# log-id orders ${ID}`,
+    '# log-id refunds/0 /deleted',
+  ];
+  const saved = (lines: readonly string[], row: (cells: string[]) => string): string =>
+    lines.map((line) => row([...line.split(','), '', ''].slice(0, 3))).join('\r\n');
+
+  it('follow the rows as comments, for a topic or for a partition', () => {
+    expect(formatOffsets(EXPORTED)).toBe(`${LINES.join('\n')}\n`);
+  });
+
+  it.each([
+    ['CSV', LINES.join('\n')],
+    ['JSON', JSON.stringify(EXPORTED)],
+    ['JSON with null for a missing one', JSON.stringify(EXPORTED.map((at) => ({ logId: null, ...at })))],
+    ['a sorted file with padded comments', `\ufeff${saved([...LINES].sort(), (cells) => cells.join())}`],
+    ['quoted cells', saved(LINES, (cells) => cells.map((cell) => `"${cell}"`).join(';'))],
+    ['indented lines that end in CR', LINES.map((line) => `  ${line}`).join('\r')],
+    [
+      'a table that starts in column B',
+      saved(['topic,partition,offset', ...LINES], (cells) => `\t${cells.join('\t')}\t`),
+    ],
+  ])('are read from %s', async (_, content) => {
+    expect(await load(content)).toEqual(EXPORTED);
+  });
+
+  it.each([
+    [`${CLEAN}# log-id orders`, 'the comment "# log-id orders" is damaged'],
+    [`${CLEAN}# log-id orders MkU3OEVB`, 'is damaged'],
+    [`${CLEAN}# log-id orders c/id:a\n# log-id orders c/id:b`, 'the comments give orders two log ids'],
+    [JSON.stringify([{ ...OFFSETS[0], logId: 7 }]), 'the logId of orders/0 is damaged'],
+  ])('are not ignored in the damaged file %j', async (content, reason) => {
+    await expect(load(content)).rejects.toThrow(reason);
+  });
+});
+
 describe("ConsumerOffsetChecker's output", () => {
   const LOG = '[2017-01-02 03:04:05,678] WARN This tool is old. (kafka.tools.ConsumerOffsetChecker$)';
   const withRow = (row: string): string =>
