@@ -47,12 +47,31 @@ it('does not call the ZooKeeper member of a group of both kinds idle', async () 
   await expectTexts(page.locator('li.member'), [/1 partition/, /Idle/, /^c Reads through ZooKeeper/]);
 });
 
+it('breaks no word of a legend at a width of 320 px', async () => {
+  const members = ['billing-worker-7d9f8c6b5-x2x4q-3dfdb766-4dad-43ec-b1eb-d5ef1d0ade4b'];
+  await page.setViewportSize({ width: 320, height: 700 });
+  await open([madeUpGroup('g', { members, lagOf: () => 12_345 })], '?group=g');
+  // A word has one rectangle for each line that it is on.
+  const linesOfWords = await page.evaluate<Record<string, number>>(`Object.fromEntries(
+    [...document.querySelectorAll('.legend > span')].flatMap((entry) => [...entry.childNodes])
+      .filter((node) => node.nodeType === Node.TEXT_NODE)
+      .flatMap((node) => [...node.data.matchAll(/\\S+/g)].map(({ 0: word, index }) => {
+        const range = new Range();
+        range.setStart(node, index);
+        range.setEnd(node, index + word.length);
+        return [word, range.getClientRects().length];
+      })))`);
+  expect(linesOfWords).toMatchObject({ '12.3K': 1, stalled: 1, unowned: 1 });
+  expect(new Set(Object.values(linesOfWords))).toEqual(new Set([1]));
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(320);
+});
+
 it('says when a group with lag last committed, in its row and on its page', async () => {
   const groupOf = (name: string, lastCommitSeconds: number | null, lag: number, members = ['a']): GroupView =>
     madeUpGroup(name, {
       members,
       lagOf: () => lag,
-      summary: { lastCommitSeconds, commitIntervalSeconds: 120 },
+      summary: { lastCommitSeconds, commitIntervalSeconds: 150 },
     });
   await open([
     groupOf('export', 51, 5),
