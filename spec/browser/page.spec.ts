@@ -80,14 +80,14 @@ it('says when a group with lag last committed, in its row and on its page', asyn
     groupOf('stopped', 900, 5, []),
   ]);
   await expectTexts(cells('commits'), [
-    'last commit 51 s ago, expected every 2 min',
-    'no commit seen yet, expected every 2 min',
+    'last commit 51 s ago, expected every 2 min 30 s',
+    'no commit seen yet, expected every 2 min 30 s',
     '',
     '',
   ]);
   await groupLinks().first().click();
   await expectTexts(page.locator('.figures > div', { hasText: 'Outlook' }), [
-    'Outlook Keeping up last commit 51 s ago, expected every 2 min',
+    'Outlook Keeping up last commit 51 s ago, expected every 2 min 30 s',
   ]);
 });
 

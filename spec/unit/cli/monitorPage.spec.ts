@@ -1,4 +1,4 @@
-import { duration, lagCount, rate } from '../../../lib/cli/monitor/page/format';
+import { duration, exactDuration, lagCount, rate } from '../../../lib/cli/monitor/page/format';
 import { queryOf, routeOf } from '../../../lib/cli/monitor/page/route';
 
 /* The parts of the monitor's page that need no browser. */
@@ -13,6 +13,16 @@ it.each([
   [172_800, '2 days'],
 ])('writes %s seconds as %s', (seconds, text) => {
   expect(duration(seconds)).toBe(text);
+});
+
+it.each([
+  [90, '90 s'],
+  [150, '2 min 30 s'],
+  [3_590, '59 min 50 s'],
+  [5_400, '1 h 30 min'],
+  [216_000, '2 days 12 h'],
+])('writes an interval of %i seconds as %s', (seconds, text) => {
+  expect(exactDuration(seconds)).toBe(text);
 });
 
 it('the page abbreviates only large lags, and rounds trends', () => {

@@ -35,6 +35,14 @@ export function duration(seconds: number | null): string {
   return `${count(minutes / (24 * 60))} days`;
 }
 
+/** Formats whole seconds without rounding them, such as `90 s` or `2 min 30 s`. */
+export function exactDuration(seconds: number): string {
+  const rest = seconds % (seconds < 48 * 3600 ? 60 : 24 * 3600);
+  return seconds < 120 || rest === 0
+    ? duration(seconds)
+    : `${duration(seconds - rest)} ${exactDuration(rest)}`;
+}
+
 /** Formats a rate in messages per second with its sign, such as `+12/s`. */
 export function rate(perSecond: number): string {
   const size = Math.abs(perSecond);
