@@ -1,6 +1,7 @@
 import { OffsetCommits, wantedCommit } from '../../../lib/consumption/OffsetCommits';
 import type { BlockingQueue } from '../../../lib/stream/BlockingQueue';
-import { PartitionTopicInfo, type PartitionState } from '../../../lib/stream/partition/PartitionTopicInfo';
+import type { PartitionState } from '../../../lib/stream/partition/partitionStates';
+import { PartitionTopicInfo } from '../../../lib/stream/partition/PartitionTopicInfo';
 import { contextOf } from '../fetch/support/parts';
 import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
 import { feed, queueOf, streamOf } from './support/parts';
