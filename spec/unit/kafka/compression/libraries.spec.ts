@@ -90,6 +90,21 @@ it('zstd does not call a frame damaged if libzstd has no memory for it', () => {
   expect(outcome).toBe('zstdDecompressSync' in zlib ? 'small' : 'no decoder');
 });
 
+// Our own decoder returns the same bytes, only more slowly, so no other spec would notice if it took over.
+it.each(vectorsOf('snappy').filter(({ plain }) => plain.length > 0))(
+  'the library for snappy reads every block of $name',
+  ({ compressed, plain }) => {
+    const decode = jest.spyOn(snappyLibrary, 'decode');
+    const output = inflate('snappy', compressed);
+    const results = decode.mock.results.map(({ value }): unknown => value);
+    decode.mockRestore();
+
+    expect(output.equals(plain)).toBe(true);
+    expect(results).not.toHaveLength(0);
+    expect(results).not.toContain(null);
+  },
+);
+
 it('the library for snappy reads a raw block, and returns null for one that is damaged or too large', () => {
   const block = Buffer.from([3, 2 << 2, 97, 98, 99]);
   expect(snappyLibrary.decode(block, 3)?.toString()).toBe('abc');
