@@ -39,6 +39,23 @@ it.each<[string, string | Buffer]>([
   ['a row of sums below a group', 'old,orders,0,12\nold,orders,1,0\nGrand Total,,,"1,200"'],
   ['separators within quotes', 'Note;Topic;Partition;Offset\n"a, b; c";orders;0;12\n;orders;1;0'],
   ['JSON with other fields', JSON.stringify(OFFSETS.map((at) => ({ ...at, more: [{ text: '"],\\' }, 1] })))],
+  [
+    'the output of rpk group describe, with an empty partition',
+    [
+      'GROUP                  billing',
+      'COORDINATOR-NODE       1',
+      'COORDINATOR-PARTITION  __consumer_offsets/7',
+      'STATE                  Empty',
+      'BALANCER               ',
+      'MEMBERS                0',
+      'TOTAL-LAG              13',
+      '',
+      'TOPIC   PARTITION  CURRENT-OFFSET  LOG-START-OFFSET  LOG-END-OFFSET  LAG   MEMBER-ID  CLIENT-ID  HOST',
+      'orders  0          12              0                 20              8',
+      'orders  1          0               0                 0               -',
+      'orders  2          -               0                 5               5',
+    ].join('\n'),
+  ],
   ['several groups', 'other,orders,0,99\nbilling,orders,0,12\nbilling,orders,1,0\n'],
   [
     'ExportZkOffsets of another group',
