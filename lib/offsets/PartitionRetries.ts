@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/Cluster';
 import { coordinatorFailure, type GroupRequest } from '../cluster/coordinatorErrors';
-import type { CoordinatorTurn } from '../cluster/GroupCoordinator';
+import type { ExclusiveConnection } from '../cluster/GroupCoordinator';
 import { retry, type Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
@@ -22,7 +22,7 @@ export type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;
 /** Describes an OffsetFetch or OffsetCommit operation, so that both can use the same retry logic. */
 interface Exchange<P, A> {
   readonly name: GroupRequest;
-  readonly turn: CoordinatorTurn;
+  readonly connection: ExclusiveConnection;
   /** The deadline for all attempts together. */
   readonly deadline: Deadline;
   /**
@@ -159,12 +159,12 @@ export class PartitionRetries {
 
   async #request<P extends TopicPartition, A extends PartitionResponse>(
     pending: readonly P[],
-    { name, assertAllowed, request, omitted, turn, deadline }: Exchange<P, A>,
+    { name, assertAllowed, request, omitted, connection, deadline }: Exchange<P, A>,
   ): Promise<PartitionResults<A>> {
     await this.#options.lease?.untilDecided();
     try {
       assertAllowed(pending);
-      const { response, broker } = await turn.send(() => {
+      const { response, broker } = await connection.send(() => {
         assertAllowed(pending);
         return request(pending);
       }, deadline);

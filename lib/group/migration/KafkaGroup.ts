@@ -264,9 +264,9 @@ export class KafkaGroup {
       if (canMigrate(versions)) return request();
       throw blocked('the brokers are older than Kafka 0.10.2, so the group cannot switch while it runs');
     };
-    return this.#coordinator.inTurn(async (turn) => {
-      await turn.connect(new Deadline(CONNECT_LIMIT_MS, this.#signal));
-      const { response, broker } = await turn.send(checked, new Deadline(LIMIT_MS, this.#signal));
+    return this.#coordinator.exclusively(async (connection) => {
+      await connection.connect(new Deadline(CONNECT_LIMIT_MS, this.#signal));
+      const { response, broker } = await connection.send(checked, new Deadline(LIMIT_MS, this.#signal));
       const failed = results(response).find(({ errorCode }) => errorCode !== NONE);
       if (failed === undefined) return response;
       const { errorCode, topic, partition } = failed;

@@ -20,7 +20,7 @@ export class ProtocolRefusal extends Error {}
 
 /**
  * Sends a KIP-848 member's request once its earlier requests have finished. Rejects with the errors of
- * `CoordinatorTurn.send`, or with a `ProtocolRefusal` if the coordinator is too old.
+ * `ExclusiveConnection.send`, or with a `ProtocolRefusal` if the coordinator is too old.
  *
  * @param deadline - restarts when the request reaches the front of the queue
  */
@@ -35,10 +35,10 @@ export function sendInOrder<R extends { readonly errorCode: number }>(
     if (versions.of(CONSUMER_GROUP_HEARTBEAT) !== null) return request(broker);
     throw new ProtocolRefusal('the group coordinator does not support it, which requires Kafka 4.0');
   };
-  const sending = coordinator.inTurn(async (turn) => {
+  const sending = coordinator.exclusively(async (connection) => {
     signal.throwIfAborted();
     return withGracePeriod(signal, GRACE_MS, (abandoned) =>
-      turn.send(checked, deadline.restarted(abandoned)),
+      connection.send(checked, deadline.restarted(abandoned)),
     );
   });
   return untilAborted(sending, signal);

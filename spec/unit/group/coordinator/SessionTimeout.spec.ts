@@ -19,13 +19,13 @@ const denied = (errorCode: number): DescribedConfig => ({ errorCode, value: null
 
 /** The coordinator gives these responses in turn. */
 function timeoutWith(responses: DescribedConfig[], givenMs?: number): SessionTimeout {
-  const inTurn = () => Promise.resolve({ response: responses.shift(), broker: 'b' });
+  const exclusively = () => Promise.resolve({ response: responses.shift(), broker: 'b' });
   const config = configOf({
     'group.membership': 'coordinator',
     'bootstrap.servers': 'b:1',
     ...(givenMs !== undefined && { 'session.timeout.ms': givenMs }),
   });
-  return new SessionTimeout({ config, logger: silentLogger }, { inTurn } as unknown as GroupCoordinator);
+  return new SessionTimeout({ config, logger: silentLogger }, { exclusively } as unknown as GroupCoordinator);
 }
 
 beforeEach(() => void jest.useFakeTimers());
