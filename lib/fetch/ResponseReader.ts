@@ -40,7 +40,7 @@ export interface ResponseOutcome {
    */
   readonly doubted: AssignedPartition[];
   /** The partitions that should be read from another replica, each with that replica's broker id. */
-  readonly referred: Map<AssignedPartition, number>;
+  readonly preferredReplicas: Map<AssignedPartition, number>;
 }
 
 /**
@@ -68,7 +68,7 @@ export class ResponseReader {
       hasMoved: false,
       failures: new Map(),
       doubted: [],
-      referred: new Map(),
+      preferredReplicas: new Map(),
     };
     const withMessages = partitions
       .map((one) => (one.records.length === 0 ? undefined : this.#partitions.get(one)?.partition))
@@ -109,7 +109,7 @@ export class ResponseReader {
     if (isOutdated(requested)) return;
     if (preferredReplica >= 0) {
       outcome.hasMoved = true;
-      outcome.referred.set(assigned, preferredReplica);
+      outcome.preferredReplicas.set(assigned, preferredReplica);
       return;
     }
     partition.fetch.accepted();

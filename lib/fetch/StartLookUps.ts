@@ -56,7 +56,7 @@ export class StartLookUps {
       await this.#positions.establish(added.filter(needsStart), link);
       onReset();
     } finally {
-      pool.giveBack(connection);
+      pool.release(connection);
     }
   }
 }

@@ -75,7 +75,7 @@ describe('the pool', () => {
   it('reuses a returned connection for only one caller, and only for the same broker', async () => {
     const { pool, take } = poolOf();
     const first = await take();
-    pool.giveBack(first);
+    pool.release(first);
     expect(await take(2)).not.toBe(first);
     expect(await take()).toBe(first);
     expect(await take()).not.toBe(first);
@@ -86,11 +86,11 @@ describe('the pool', () => {
   it('does not hand out a spare connection that has died, and closes one that nobody takes', async () => {
     const { network, pool, take } = poolOf();
     const first = await take();
-    pool.giveBack(first);
+    pool.release(first);
     first.close();
     const second = await take();
     expect(second.closed).toBe(false);
-    pool.giveBack(second);
+    pool.release(second);
     await pass(3_600_000);
     expect(network.open).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe('the pool', () => {
   it('closes all connections, also one that opens later, and leaves no timer', async () => {
     const { network, pool, ask, take } = poolOf();
     await Promise.all([ask(), take()]);
-    pool.giveBack(await take());
+    pool.release(await take());
     network.node(2).connectMs = 100;
     const late = [take(2), ask(2)];
     const reason = new Error('closed');

@@ -133,7 +133,7 @@ describe('an offset of a topic', () => {
     const { store } = zookeeperStore(fake, {
       outdated: {
         onRecreated: (topic) => reports.push(`${topic} recreated`),
-        onDoubt: (topic) => reports.push(`${topic} doubted`),
+        onPossiblyRecreated: (topic) => reports.push(`${topic} doubted`),
       },
     });
     const read = await store.read([at, { ...at, partition: 1 }], signal);

@@ -146,13 +146,13 @@ export class FetcherUnderTest implements AsyncDisposable {
       onRead: () => undefined,
       onThrottled: () => void (this.throttled += 1),
       onUnauthorized: (info, error) => this.unauthorized.push([info, error]),
-      onReferred: () => undefined,
-      onDoubt: (infos) => {
+      switchReplica: () => undefined,
+      refreshMetadata: (infos) => {
         this.doubted.push(...infos);
         for (const info of infos) this.fetcher.add(info, this.leader);
       },
       onEnd: () => undefined,
-      giveBack: (infos) => this.returned.push(...infos),
+      requeue: (infos) => this.returned.push(...infos),
     });
   }
 

@@ -114,7 +114,7 @@ describe("An application's SASL mechanism", () => {
       [broker.endpoint],
       {
         take: (endpoint, signal) => BrokerConnection.connect(endpoint, { ...options, signal }),
-        giveBack: (connection) => connection.close(),
+        release: (connection) => connection.close(),
       },
       new AbortController().signal,
     );
