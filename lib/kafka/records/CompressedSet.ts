@@ -1,5 +1,5 @@
 import { errorText } from '../../common/errorText';
-import { inflate, InflatedSet } from './InflatedSet';
+import { inflate, DecompressedSet } from './DecompressedSet';
 import type { Inflating } from './inflateSet';
 import type { CurrentMessage, MessageRun, TimestampType } from './MessageFields';
 import { ENTRY_HEADER_BYTES, readInt64, SIZE_AT, MIN_MESSAGE_BYTES, MAX_OFFSET } from './messageFormat';
@@ -16,7 +16,7 @@ const MAX_DEPTH = 3;
 export class CompressedSet implements MessageRun {
   readonly #inflating: Inflating;
   /** The decompressed message set. The constructor checks that its entries are complete and have increasing offsets. */
-  readonly set: InflatedSet;
+  readonly set: DecompressedSet;
   /** The byte position of the next entry in the decompressed bytes. */
   #at = 0;
   /** The number to add to the offset of an inner message to get its offset in the partition. */
@@ -42,7 +42,7 @@ export class CompressedSet implements MessageRun {
     this.#inflating = inflating;
     this.#depth = depth;
     const header = { codec, magic, firstOffset: null, lastOffset: offset } as const;
-    this.set = new InflatedSet(inflating, header, value, inflate(inflating, header, value));
+    this.set = new DecompressedSet(inflating, header, value, inflate(inflating, header, value));
     try {
       this.#base = innerOffsetBase(this.set.source.view, magic, offset);
     } catch (error) {

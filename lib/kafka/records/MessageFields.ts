@@ -1,4 +1,4 @@
-import type { InflatedSet } from './InflatedSet';
+import type { DecompressedSet } from './DecompressedSet';
 import { NO_BYTES } from './SetBytes';
 
 /** The fields of one message. */
@@ -94,7 +94,7 @@ export class CurrentMessage implements MessageFields {
 /** A reader for the messages inside one compressed message set or record batch. */
 export interface MessageRun {
   /** The decompressed bytes that are being read. Null for a record batch that is uncompressed or small. */
-  readonly set: InflatedSet | null;
+  readonly set: DecompressedSet | null;
   /** True if the application has detached the bytes that are being read. */
   readonly isDetached: boolean;
   /**

@@ -9,8 +9,8 @@ const BLOCK_BYTES = 8 * 1024;
 
 /**
  * Owns the block that holds small decompressed record batches, one after another. They then need no Buffer, `SetBytes`
- * and `InflatedSet` of their own, which would cost more than decompressing them. A block is never overwritten, and like
- * Node's buffer pool, it does not count towards the memory limit.
+ * and `DecompressedSet` of their own, which would cost more than decompressing them. A block is never overwritten, and
+ * like Node's buffer pool, it does not count towards the memory limit.
  */
 export class SmallBatches {
   /** All cursors share a block, because with live traffic, each would fill only a little of its own. */

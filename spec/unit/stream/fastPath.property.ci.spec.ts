@@ -1,7 +1,7 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import type { DecodedField, Message } from '../../../lib/common/types';
 import type { AbortedTransaction } from '../../../lib/kafka/records/AbortedTransactions';
-import { InflatedSet } from '../../../lib/kafka/records/InflatedSet';
+import { DecompressedSet } from '../../../lib/kafka/records/DecompressedSet';
 import { MessageCursor } from '../../../lib/kafka/records/MessageCursor';
 import { RecordReader } from '../../../lib/kafka/records/RecordReader';
 import { GrowingBatch } from '../../../lib/stream/batches/GrowingBatch';
@@ -242,7 +242,7 @@ function read({ writer, firstOffset, entries, abortedTransactions }: Log, draw: 
     () => reader.unread(take(decoder.raw)),
     () => reader.unread(take(decoder.raw, () => draw.chance(0.8))),
     () => seen.push(reader.fill(decoder, draw.number(10), draw.number(100))),
-    () => fetched.forEach(({ cursor }) => cursor.dropInflated()),
+    () => fetched.forEach(({ cursor }) => cursor.dropDecompressed()),
     reuseBuffers,
     restart,
     fetch,
@@ -284,8 +284,8 @@ function recordRuns(): { from: number; to: number; endOffset: number }[] {
 
 /** Leaves every set to `trim`. Its memory still counts from the start, even if none of its records is delivered. */
 function alwaysTrim(): void {
-  const { tryToKeepAll } = Object.getOwnPropertyDescriptors(InflatedSet.prototype);
-  jest.spyOn(InflatedSet.prototype, 'tryToKeepAll').mockImplementation(function (this: InflatedSet) {
+  const { tryToKeepAll } = Object.getOwnPropertyDescriptors(DecompressedSet.prototype);
+  jest.spyOn(DecompressedSet.prototype, 'tryToKeepAll').mockImplementation(function (this: DecompressedSet) {
     tryToKeepAll.value?.call(this);
     this.needsTrim = true;
     return false;

@@ -65,7 +65,7 @@ describe('an application that changes the bytes of its messages in place', () =>
           const { value, key, headers } = cursor;
           got.push(String([key, value]));
           for (const bytes of [value, key, headers[0]?.value]) bytes?.fill('#');
-          if (got.length % 4 === 0) cursor.dropInflated();
+          if (got.length % 4 === 0) cursor.dropDecompressed();
           if (got.length <= unpinAt) continue;
           cursor.unpin();
           cursor.unpin();

@@ -33,7 +33,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
 
   const large = setOf(Array.from({ length: 200 }, (_, n) => Buffer.alloc(1000, n)));
 
-  it('yields the same messages with any memory limit and start offset, even after dropInflated or unpin', () => {
+  it('yields the same messages with any memory limit and start offset, even after dropDecompressed or unpin', () => {
     const sizes = fc.array(fc.nat(200), { minLength: 1, maxLength: 40, size: 'max' });
     fc.assert(
       fc.property(sizes, fc.nat(400), fc.nat(20), fc.nat(40), (lengths, allowedBytes, from, unpinAt) => {
@@ -46,7 +46,7 @@ describe.each([0, 1, 2] as const)('a compressed set of format %d', (magic) => {
         const got: unknown[] = [];
         for (let step = 0; cursor.advance(); step += 1) {
           got.push([cursor.offset, cursor.value?.toString('hex')]);
-          if (step % 7 === from) cursor.dropInflated();
+          if (step % 7 === from) cursor.dropDecompressed();
           if (step !== unpinAt) continue;
           cursor.unpin();
           response.fill(0);

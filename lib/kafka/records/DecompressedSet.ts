@@ -24,7 +24,7 @@ const LARGEST_PART = 7 / 8;
 const SPARE_ROOM = 1 / 8;
 
 /** A set that has just been decompressed. */
-interface Inflated {
+interface Decompressed {
   /** If `isLent` is true for them, they must be copied before the next set is decompressed. */
   readonly bytes: Buffer;
   /** The buffer that was allocated for the set. Null if the codec did not ask for one. */
@@ -38,7 +38,7 @@ interface Inflated {
  * Decompressing again costs CPU time, but avoids waiting for free memory. If streams had to wait for memory, one stream
  * could block another by holding on to its data.
  */
-export class InflatedSet {
+export class DecompressedSet {
   /**
    * The decompressed bytes that are in memory: the whole set or a part of it. Byte positions are relative to `source`.
    */
@@ -52,13 +52,13 @@ export class InflatedSet {
   #start = 0;
   /** True if `source` ends before the end of the decompressed set. */
   #hasMore = false;
-  /** See `Inflated.output`. It is also null if only a part of the set was kept. */
+  /** See `Decompressed.output`. It is also null if only a part of the set was kept. */
   #output: Buffer | null;
   #compressed: Buffer;
   readonly #inflating: Inflating;
   readonly #header: SetHeader;
 
-  constructor(inflating: Inflating, header: SetHeader, compressed: Buffer, { bytes, output }: Inflated) {
+  constructor(inflating: Inflating, header: SetHeader, compressed: Buffer, { bytes, output }: Decompressed) {
     this.#inflating = inflating;
     this.#header = header;
     this.#compressed = compressed;
@@ -136,7 +136,7 @@ export class InflatedSet {
 }
 
 /** Decompresses a set, into the spare buffer if that has a suitable size. */
-export function inflate(inflating: Inflating, header: SetHeader, compressed: Buffer): Inflated {
+export function inflate(inflating: Inflating, header: SetHeader, compressed: Buffer): Decompressed {
   const { spare } = inflating;
   inflating.spare = null;
   let output: Buffer | null = null;
