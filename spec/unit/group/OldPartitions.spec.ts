@@ -1,4 +1,4 @@
-import { encodeReport } from '../../../lib/group/coordinator/classic/knownPartitions';
+import { encodeReport } from '../../../lib/group/coordinator/classic/partitionReportFormat';
 import { PartitionReports } from '../../../lib/group/coordinator/classic/PartitionReports';
 import { OldPartitions } from '../../../lib/group/OldPartitions';
 import { clusterOf, configOf, contextOf } from '../fetch/support/parts';

@@ -1,5 +1,5 @@
 // Members of other releases read these bytes, so they must not change.
-import { decodeReport, encodeReport } from '../../../../lib/group/coordinator/classic/knownPartitions';
+import { decodeReport, encodeReport } from '../../../../lib/group/coordinator/classic/partitionReportFormat';
 import { consumerIdIn, markedPhase, MARKS, withConsumerId } from '../../../../lib/group/migration/marks';
 import { MigrationNodes } from '../../../../lib/group/migration/MigrationNodes';
 import { OwnerLocks } from '../../../../lib/group/migration/OwnerLocks';

@@ -1,4 +1,7 @@
-import { decodeReport, encodeReport } from '../../../../../lib/group/coordinator/classic/knownPartitions';
+import {
+  decodeReport,
+  encodeReport,
+} from '../../../../../lib/group/coordinator/classic/partitionReportFormat';
 import { PartitionReports } from '../../../../../lib/group/coordinator/classic/PartitionReports';
 import { OldPartitions } from '../../../../../lib/group/OldPartitions';
 import type { OffsetStore } from '../../../../../lib/offsets/OffsetStore';

@@ -2,7 +2,7 @@ import {
   decodeReport,
   encodeReport,
   mergeReports,
-} from '../../../../../lib/group/coordinator/classic/knownPartitions';
+} from '../../../../../lib/group/coordinator/classic/partitionReportFormat';
 
 const report = (
   known: Record<string, number>,
