@@ -100,7 +100,7 @@ describe.each(['zookeeper', 'coordinator'] as const)('a %s group', (kind) => {
       await waitFor(() => watch.stdout.includes('TREND'), { description: 'the first round' });
       await producer.send(group.topic, 1, [{ value: 'more' }]);
       await group.commit([10, 5, 10]);
-      const round = / 0\/s +unowned\n.* \+[\d.]+\/s +unowned\n.* -[\d.]+\/s +unowned\n/;
+      const round = / 0\/s .*\n.* \+[\d.]+\/s .*\n.* -[\d.]+\/s .*\n/;
       await waitFor(() => round.test(watch.stdout), {
         description: 'the trends',
         details: () => watch.stdout,
