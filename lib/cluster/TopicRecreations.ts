@@ -35,7 +35,8 @@ export class TopicRecreations {
    * exception: if a topic already seems to be deleted, it waits until ZooKeeper has responded or the request has failed.
    *
    * If the check fails or times out, or the topic is recreated just after it, an old offset can be stored for the new
-   * topic until the next commit. That cannot happen with `group.protocol=consumer` on Kafka 4.2 or later.
+   * topic until the next commit, or the check after the last one. From Kafka 4.2 on, that cannot happen to offsets in
+   * Kafka, because a commit names its topic by id, and the coordinator refuses that of a deleted topic.
    */
   async confirm(topics: ReadonlyMap<string, TopicIdentity>): Promise<void> {
     const unconfirmed = [...topics].filter(([, { isGone, isConfirmed }]) => !isGone && !isConfirmed);

@@ -27,6 +27,8 @@ const WRITTEN_BACK: Lines = {
   ...rewritten('recreation', 0, -1000),
   old: [0, 1].map((offset) => ({ atMs: -2000, type: 'produced', partition, offset, value: `v${offset}` })),
 };
+/** The topic is recreated just before A's last commit, and B starts at that offset. */
+const RACED: Lines = { ...rewritten('recreation', 0, 915), anew: [] };
 /** Nobody processes the fifth message. The last survey has this probe, or none for the partition. */
 const unreadFifth = (probe: number | null): Lines => ({
   fifth: produced(13_500, 4),
@@ -75,6 +77,7 @@ export const WRONG = {
     'a message of a recreated topic': [
       { ...rewritten('recreation', 0), anew: [], finalCommit: [], endOfB: event(20_050, 'B', 'killed') },
     ],
+    'a message of a recreated topic, after a racing commit that its member has not corrected': [RACED],
     'a message of a recreated topic, although an equal offset allows repeats': [
       { ...EQUAL_OFFSETS, anew: [], again: [] },
     ],
@@ -88,8 +91,11 @@ export const ALLOWED: Cases = {
   'a member that reads a recreated topic from its start': [rewritten('recreation', 0)],
   'a skip after a truncation, with brokers that have no epochs': [SKIPPED, { ...IN_KAFKA, kafka: '1.1' }],
   'a skip after a truncation, by a new owner with an offset from ZooKeeper': [SKIPPED],
-  'a skip after a commit that has raced with the recreation of its topic': [
-    { ...rewritten('recreation', 0, 915), anew: [] },
+  'a skip after a commit that has raced with the recreation of its topic, if its member is killed': [
+    { ...RACED, endOfA: event(930, 'A', 'killed') },
+  ],
+  'a commit that has raced with the recreation of its topic, and is corrected': [
+    { ...rewritten('recreation', 0, 915), corrected: commit(925, 'A', 0), assignedB: assigned(1000, 'B', 0) },
   ],
   'a fetch from a recreated topic at the old position, with brokers that have no topic ids': [
     { ...rewritten('recreation', 0, 300), early: read(400, 'A', 2), lastCommit: [] },

@@ -50,6 +50,7 @@ export const REPEATED_SPECS: readonly string[] = [
   'integration/offsets/changedSettings.ci.spec.ts',
   'integration/offsets/inDatabase.ci.spec.ts',
   'integration/offsets/kafkaOffsets.spec.ts',
+  'integration/offsets/recreatedDuringLastCommit.ci.spec.ts',
   'integration/offsets/startPositions.ci.spec.ts',
   'integration/offsets/storedOffsets.ci.spec.ts',
   'integration/previousRelease.release.spec.ts',

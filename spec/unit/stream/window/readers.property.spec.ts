@@ -89,8 +89,9 @@ it.each(['messages', 'batches'] as const)(
       const committed = processed.map((next) => Array.from({ length: next ?? 0 }, (_, offset) => offset));
       const read = seen.map((offsets) => [...offsets].sort((x, y) => x - y));
       expect(committed).toEqual(hasFailed ? [[], []] : read);
-      if (isRefused) expect(hasFailed).toBe(true);
-      if (!hasOverlapped && !steps.includes('return')) expect(hasFailed).toBe(false);
+      // A refusal must fail the window, and an orderly reader must not.
+      const mayFail = hasOverlapped || steps.includes('return');
+      expect(hasFailed ? mayFail : !isRefused).toBe(true);
       counts.refused += Number(isRefused);
       counts.committed += Number(!hasFailed);
     });

@@ -7,7 +7,13 @@ import { usesZookeeper, type Fault } from '../../plan/Schedule';
 import { callsFor } from '../calls';
 import { exception } from '../Exception';
 import { topicOf, type EntryOf, type History, type Rules } from '../History';
-import type { Commit, Ownership, PartitionHistory, Skip } from '../PartitionHistory';
+import {
+  lastOwnership,
+  type Commit,
+  type Ownership,
+  type PartitionHistory,
+  type Skip,
+} from '../PartitionHistory';
 import type { RewrittenLog } from '../RewrittenLog';
 import { REPEAT_RULES, type Violation } from '../Violation';
 
@@ -19,6 +25,7 @@ import { REPEAT_RULES, type Violation } from '../Violation';
 export function mayMisreadLog(history: History, log: RewrittenLog): boolean {
   return (
     mayMissRewrite(history, log) ||
+    commitRacesWithRecreation(history, log) ||
     fetchPrecedesNewsOfRecreation(history, log) ||
     newOffsetEqualsOldCommit(history, log)
   );
@@ -33,7 +40,7 @@ export function mayMissRewrite(history: History, log: RewrittenLog): boolean {
     truncationWithoutLeaderEpochs,
     truncatedOffsetFromZookeeper,
     recreationWithoutTopicIds,
-    commitRacesWithRecreation,
+    racingCommitIsNotCorrected,
     topicCheckFailsWithoutZookeeper,
     offsetOutlivesItsTopic,
   ].some((applies) => applies(history, log));
@@ -172,22 +179,43 @@ const CONFIRMATION_MS = 1_100;
 const DELAYS: readonly Fault['kind'][] = ['stall', 'slow', 'silence', 'isolate broker'];
 
 /**
- * Allows a member to commit an offset of a deleted topic to the recreated topic, and allows the resulting skips and
- * repeats. The commit must have been sent within 1.1 s of the recreation, or after a fault that delays requests or
- * isolates a broker. A commit carries no topic id, so the member has to rely on its last check of the topic's id.
+ * Allows a member to commit an offset of a deleted topic to the recreated topic, and allows the resulting repeats. A
+ * commit carries no topic id, so the member has to rely on its last check of the topic's id.
  */
-export const commitRacesWithRecreation = exception((history, log: RewrittenLog) => {
+export const commitRacesWithRecreation = exception(
+  (history, log: RewrittenLog) => racingCommits(history, log).length > 0,
+);
+
+/**
+ * Allows skips after such a commit, if its member could not correct it before it gave up the partition: the member did
+ * not release the partition in order, or another fault disturbed its check. With Kafka 4's protocol, the coordinator
+ * assigns the new topic's partitions without waiting for that release. See
+ * docs/guide/guarantees.md#changes-that-a-member-cannot-detect.
+ */
+export const racingCommitIsNotCorrected = exception((history, log: RewrittenLog) =>
+  racingCommits(history, log).some(({ member, sentMs, isCopy }) => {
+    const owner = lastOwnership(log.partition.ownerships, member, sentMs);
+    if (isCopy || history.rules.hasConsumerProtocol === true || owner?.end !== 'released') return true;
+    return history
+      .faultsOf(member, { fromMs: sentMs, toMs: owner.toMs })
+      .some((fault) => fault.kind !== 'recreate topic' || delays(fault));
+  }),
+);
+
+/** The old offsets that were committed within 1.1 s of the recreation, or after a fault that delays requests. */
+function racingCommits(history: History, log: RewrittenLog): Commit[] {
   const fromMs = log.rewrite.atMs;
   return log
     .writtenBack()
-    .some(
+    .filter(
       ({ member, sentMs }) =>
-        sentMs < fromMs + CONFIRMATION_MS ||
-        history
-          .faultsOf(member, { fromMs, toMs: sentMs })
-          .some((fault) => DELAYS.includes(fault.kind) || ('isolated' in fault && fault.isolated !== null)),
+        sentMs < fromMs + CONFIRMATION_MS || history.faultsOf(member, { fromMs, toMs: sentMs }).some(delays),
     );
-});
+}
+
+function delays(fault: Fault): boolean {
+  return DELAYS.includes(fault.kind) || ('isolated' in fault && fault.isolated !== null);
+}
 
 /**
  * Allows a member to commit an offset of a deleted topic to Kafka while ZooKeeper restarts, on brokers without topic
