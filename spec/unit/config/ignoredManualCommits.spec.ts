@@ -16,6 +16,10 @@ describe.each([
 ])('a request for manual commits in %s', (_, group, winner, loser) => {
   describe.each([
     ['autoCommit', false],
+    ['autocommit', false],
+    ['auto.commit', 'false'],
+    ['auto-commit', 'false'],
+    ['KAFKA_AUTO_COMMIT', 'false'],
     ['enable.auto.comit', 'false'],
     ['consumer.enable.auto.commit', 'false'],
     ['spring.kafka.consumer.enable-auto-commit', 'False '],
@@ -48,7 +52,7 @@ it.each([
   { autoCommit: '' },
   { 'enable.auto.offset.store': 'true' },
   { 'spring.datasource.hikari.auto-commit': 'false' },
-  { 'auto.commit': 'false', autocommit: false },
+  { 'db.autocommit': false, 'jdbc.auto.commit': 'false', DB_AUTO_COMMIT: 'false' },
   { 'external.enable.auto.commit': 'false' },
   { 'allow.auto.create.topics': 'false' },
 ])('%j is no request for manual commits', (property) => {
