@@ -6,21 +6,45 @@ import { TAPPED } from '../support/tappedCluster';
 const AT = { topic: 't', partition: 0 };
 const HOUR_MS = 3_600_000;
 
-describe('a seek to a number that looks like a time in milliseconds', () => {
-  it('rejects and moves nothing if the log is far shorter', async () => {
+describe('a seek to a number that looks like a time', () => {
+  it.each([
+    ['milliseconds', Date.now() - HOUR_MS],
+    ['milliseconds, in 2011', Date.UTC(2011, 0)],
+    ['seconds', Math.floor(Date.now() / 1000)],
+    ['microseconds', Date.now() * 1000],
+  ])('rejects and moves nothing if the log is far shorter: %s', async (_, nextOffset) => {
     await using cluster = await startCluster();
     await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
     cluster.produce('t', ['a', 'b', 'c']);
     const { connector } = await group.join({ consume: false });
     await connector.seek({ ...AT, nextOffset: 1 });
 
-    await expect(connector.seek({ ...AT, nextOffset: Date.now() - HOUR_MS })).rejects.toMatchObject({
+    await expect(connector.seek({ ...AT, nextOffset })).rejects.toMatchObject({
       code: 'OFFSET_INVALID',
       message: withKeywords('looks like a time … t/0 ends at offset 3 … pass a Date'),
       context: AT,
     });
 
     expect(connector.ownedPartitions()).toMatchObject([{ nextOffset: 1 }]);
+  });
+
+  it('needs no broker for seconds in the rebalance listener, nor then for offsets near that position', async () => {
+    await using cluster = await startCluster();
+    await using group = await TestGroup.on(cluster, { topics: { t: 1 } });
+    const member = group.prepare();
+    const { connector } = member;
+    connector.setConsumerRebalanceListener({
+      beforeStartingFetchers() {
+        connector.pause([AT]);
+        return connector.seek({ ...AT, nextOffset: 1_500_000_000 });
+      },
+    });
+    await member.start();
+    await cluster.stopBroker(1);
+
+    await connector.seek({ ...AT, nextOffset: 1_500_001_000 });
+
+    expect(connector.ownedPartitions()).toMatchObject([{ nextOffset: 1_500_001_000 }]);
   });
 
   it('takes it as an offset if the log is about that long, and a later seek still wins', async () => {
