@@ -6,7 +6,7 @@ import type { Context } from '../../config/Context';
 import { asRebalanceError } from '../attemptFailures';
 import type { GroupMembershipOptions } from '../GroupMembership';
 import type { CreateDriver } from '../Member';
-import { MemberInTurn, Turn } from './Turn';
+import { GatedMember, ConsumptionGate } from './ConsumptionGate';
 
 const AFTER_FAILURE = { firstMs: 100, maxMs: 5_000 };
 
@@ -20,8 +20,8 @@ export interface SideOptions {
 }
 
 interface Current {
-  readonly membership: MemberInTurn;
-  readonly turn: Turn;
+  readonly membership: GatedMember;
+  readonly gate: ConsumptionGate;
   /** Resolves with true once the membership has joined, or with false if joining failed. */
   readonly joined: Promise<boolean>;
   /** Resolves when the rebalance that starts consumption has ended. It is replaced each time consumption starts. */
@@ -45,12 +45,12 @@ export class Side {
     this.#options = options;
   }
 
-  get membership(): MemberInTurn | null {
+  get membership(): GatedMember | null {
     return this.#current?.membership ?? null;
   }
 
-  get turn(): Turn['state'] {
-    return this.#current?.turn.state ?? 'waiting';
+  get state(): ConsumptionGate['state'] {
+    return this.#current?.gate.state ?? 'waiting';
   }
 
   /**
@@ -71,14 +71,14 @@ export class Side {
       if (role !== undefined && this.#leaving === null) this.#join(role === 'reads' ? 'reading' : 'waiting');
       return;
     }
-    const { membership, turn, joined } = current;
-    if (role === 'reads' && turn.state !== 'reading') {
-      turn.state = 'reading';
+    const { membership, gate, joined } = current;
+    if (role === 'reads' && gate.state !== 'reading') {
+      gate.state = 'reading';
       current.started = joined.then((hasJoined) => (hasJoined ? membership.request('migration') : null));
-    } else if (role !== 'reads' && turn.state === 'reading') {
-      turn.state = 'ending';
+    } else if (role !== 'reads' && gate.state === 'reading') {
+      gate.state = 'ending';
       membership.trigger('migration');
-    } else if (role === undefined && turn.state === 'waiting') this.#leave(current, 0);
+    } else if (role === undefined && gate.state === 'waiting') this.#leave(current, 0);
   }
 
   /** Leaves the group. If the membership is consuming, it commits first. Never rejects. */
@@ -86,11 +86,11 @@ export class Side {
     await Promise.all([this.#current?.membership.close(), this.#leaving]);
   }
 
-  #join(state: Turn['state']): void {
+  #join(state: ConsumptionGate['state']): void {
     const { member, createDriver, onChange, onRefused } = this.#options;
-    const turn = new Turn(state, onChange);
-    const context = { ...this.#context, events: this.#eventsDuring(turn) };
-    const membership = new MemberInTurn(context, member, createDriver, turn);
+    const gate = new ConsumptionGate(state, onChange);
+    const context = { ...this.#context, events: this.#eventsDuring(gate) };
+    const membership = new GatedMember(context, member, createDriver, gate);
     const joined = membership.join().then(
       () => {
         this.#failures = 0;
@@ -99,14 +99,14 @@ export class Side {
       (cause: unknown) => {
         if (this.#current !== current || this.#context.signal.aborted) return false;
         // The join failed, so the membership has no partitions to revoke.
-        turn.state = 'waiting';
+        gate.state = 'waiting';
         this.#leave(current, backoff(this.#failures++, AFTER_FAILURE));
         onRefused(asRebalanceError(cause));
         onChange();
         return false;
       },
     );
-    const current: Current = (this.#current = { membership, turn, joined, started: joined });
+    const current: Current = (this.#current = { membership, gate, joined, started: joined });
   }
 
   #leave({ membership }: Current, pauseMs: number): void {
@@ -121,10 +121,10 @@ export class Side {
    * Returns an emitter that forwards events to the application only while this membership owns the connector's
    * partitions.
    */
-  #eventsDuring(turn: Turn): Events {
+  #eventsDuring(gate: ConsumptionGate): Events {
     const events = new Events(this.#context.logger);
     for (const name of EVENT_NAMES)
-      events.on(name, (payload) => turn.state !== 'waiting' && this.#context.events.emit(name, payload));
+      events.on(name, (payload) => gate.state !== 'waiting' && this.#context.events.emit(name, payload));
     return events;
   }
 }

@@ -9,18 +9,18 @@ import { Member, type CreateDriver } from '../Member';
 import type { RebalanceRuns } from '../RebalanceRuns';
 
 /**
- * Says whether a member may consume during a migration. A migrating connector has two members, one in the ZooKeeper
- * group and one in the coordinator group. Each has its own `Turn`, and at most one of them consumes at a time.
+ * Decides whether a member may consume during a migration. A migrating connector has two members, one in the ZooKeeper
+ * group and one in the coordinator group. Each has its own gate, and at most one of them consumes at a time.
  *
  * - `waiting`: the member is in its group, but claims nothing, and does not touch the connector's partitions.
  * - `reading`: the member consumes as usual.
  * - `ending`: the member's next rebalance attempt revokes all partitions, and then the state becomes `waiting`.
  */
-export class Turn {
+export class ConsumptionGate {
   state: 'waiting' | 'reading' | 'ending';
   readonly #onEnded: () => void;
 
-  constructor(state: Turn['state'], onEnded: () => void) {
+  constructor(state: ConsumptionGate['state'], onEnded: () => void) {
     this.state = state;
     this.#onEnded = onEnded;
   }
@@ -36,50 +36,51 @@ export class Turn {
   }
 }
 
-/**
- * A group member that consumes only while its `Turn` is in the state `reading`. During a migration, a connector has two
- * such members, and they take turns. One is in the ZooKeeper group, and the other is in the coordinator group.
- */
-export class MemberInTurn extends Member {
+/** A group member that consumes only while its `ConsumptionGate` is in the state `reading`. */
+export class GatedMember extends Member {
   readonly #consumption: Consumption;
-  readonly #turn: Turn;
+  readonly #gate: ConsumptionGate;
 
-  constructor(context: Context, options: GroupMembershipOptions, createDriver: CreateDriver, turn: Turn) {
-    super(context, options, createDriver, (runs) => new HandoverInTurn(runs, options, turn));
+  constructor(
+    context: Context,
+    options: GroupMembershipOptions,
+    createDriver: CreateDriver,
+    gate: ConsumptionGate,
+  ) {
+    super(context, options, createDriver, (runs) => new GatedHandover(runs, options, gate));
     this.#consumption = options.consumption;
-    this.#turn = turn;
+    this.#gate = gate;
   }
 
   protected override async rebalance(trigger: RebalanceTrigger): Promise<void> {
-    if (this.#turn.state === 'ending') await this.#endTurn();
+    if (this.#gate.state === 'ending') await this.#stopConsuming();
     return super.rebalance(trigger);
   }
 
-  async #endTurn(): Promise<void> {
+  async #stopConsuming(): Promise<void> {
     await this.handover.revoke(this.#consumption.partitions, {
       reason: 'rebalance',
       release: this.releaseAll,
     });
-    this.#turn.ended();
+    this.#gate.ended();
   }
 }
 
 /**
- * A `Handover` that lets its driver claim partitions only while the member's `Turn` is `reading`. While the `Turn` is
- * `waiting`, it reports no partitions, and neither revokes nor drops any. During a migration, a connector has two
- * members, one in the ZooKeeper group and one in the coordinator group. They take turns to consume, and the waiting
- * member must not touch the other member's partitions.
+ * A `Handover` that lets its driver claim partitions only while the member's gate is `reading`. While the gate is
+ * `waiting`, it reports no partitions, and neither revokes nor drops any, because they belong to the connector's other
+ * member.
  */
-class HandoverInTurn extends Handover {
-  readonly #turn: Turn;
+class GatedHandover extends Handover {
+  readonly #gate: ConsumptionGate;
 
-  constructor(runs: RebalanceRuns, options: GroupMembershipOptions, turn: Turn) {
+  constructor(runs: RebalanceRuns, options: GroupMembershipOptions, gate: ConsumptionGate) {
     super(runs, options);
-    this.#turn = turn;
+    this.#gate = gate;
   }
 
   override get mayClaim(): boolean {
-    return this.#turn.state === 'reading';
+    return this.#gate.state === 'reading';
   }
 
   override get owned(): OwnedPartition[] {
@@ -115,6 +116,6 @@ class HandoverInTurn extends Handover {
   }
 
   get #isWaiting(): boolean {
-    return this.#turn.state === 'waiting';
+    return this.#gate.state === 'waiting';
   }
 }

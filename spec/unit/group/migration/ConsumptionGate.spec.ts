@@ -1,12 +1,12 @@
 import type { Driver } from '../../../../lib/group/Driver';
 import type { GroupMembershipOptions } from '../../../../lib/group/GroupMembership';
 import type { CreateDriver } from '../../../../lib/group/Member';
-import { MemberInTurn, Turn } from '../../../../lib/group/migration/Turn';
+import { GatedMember, ConsumptionGate } from '../../../../lib/group/migration/ConsumptionGate';
 import { brokerWith } from '../../fetch/support/consumption';
 import { MemberUnderTest, Reader } from '../../fetch/support/MemberUnderTest';
 import { clusterOf } from '../../fetch/support/parts';
 
-class Probe extends MemberInTurn {
+class Probe extends GatedMember {
   get commitsAfterLoss(): boolean {
     return this.handover.prepareForLoss() !== null;
   }
@@ -30,7 +30,12 @@ describe('a migrating member that loses its session', () => {
     await reader.until(3);
 
     const options = { cluster, consumption: owner.consumption } as GroupMembershipOptions;
-    const member = new Probe(owner.runs.context, options, idleDriver, new Turn(state, () => undefined));
+    const member = new Probe(
+      owner.runs.context,
+      options,
+      idleDriver,
+      new ConsumptionGate(state, () => undefined),
+    );
     expect(member.commitsAfterLoss).toBe(commits);
   });
 });
