@@ -177,8 +177,9 @@ export interface ConnectorEvents {
   };
   /**
    * The topic was deleted and created again. It is read from its first message, unless `auto.offset.reset` is `none`.
-   * Before Kafka 3.1, some of its messages can be repeated. With `group.protocol=consumer`, one member may still deliver
-   * the old topic's messages while another already reads the new one.
+   * Calls that are already running for the old topic's messages still finish, and members emit this event at different
+   * times. Before Kafka 3.1, some of the new topic's messages can be repeated. With `group.protocol=consumer`, one member
+   * may still deliver the old topic's messages while another already reads the new one.
    */
   'topic:recreated': {
     /** The name of the topic. */
