@@ -1,7 +1,8 @@
 import { backoff } from '../../common/backoff';
 import type { MonotonicMs } from '../../common/delay';
 import type { Alarm } from '../Alarm';
-import { RETRY_BACKOFF, type Task } from './Task';
+import { RETRY_BACKOFF } from './Retries';
+import type { Task } from './Task';
 
 /** The size of the messages in the returned tasks of all partitions of a loop. */
 export interface ReturnedTotal {

@@ -2,7 +2,6 @@ import { Wakeup } from '../../common/Wakeup';
 import type { InterruptedWork } from './InterruptedWork';
 import type { PartitionWork } from './PartitionWork';
 import type { Schedule } from './plans';
-import type { Task } from './Task';
 
 /**
  * Counts the `concurrency` slots of one `forEach` loop.
@@ -67,20 +66,19 @@ export class Slots {
   }
 
   /**
-   * Offers the task's slot to borrowers for `ms` milliseconds, and then waits until a call may start. Resolves with
-   * false as soon as the task's retries are cancelled.
+   * Offers a task's slot to borrowers while the task sleeps, and then waits until a call may start, or the signal is
+   * aborted.
    */
-  async waitForRetry(task: Task, ms: number): Promise<boolean> {
+  async lendDuring(sleep: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     this.#retryCount += 1;
     this.#onChange();
-    await task.waitForRetry(ms);
+    await sleep();
     const wakeup = new Wakeup();
-    while (task.mayRetry && !this.#mayCall) {
+    while (!signal.aborted && !this.#mayCall) {
       this.#overdue.add(wakeup);
-      await wakeup.wait(task.retriesEnded);
+      await wakeup.wait(signal);
     }
     this.#retryCount -= 1;
     if (this.#overdue.delete(wakeup)) this.#onChange();
-    return task.mayRetry;
   }
 }

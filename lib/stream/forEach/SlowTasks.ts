@@ -116,7 +116,7 @@ export function oldestTasksOf(partitions: readonly PartitionWork[], isPaused = f
 
 /** Returns the partition's oldest task if it is running, otherwise any running task. */
 function slowestOf({ oldest, running }: PartitionWork): Task | undefined {
-  return oldest?.state === 'running' ? oldest : running[0];
+  return oldest?.isRunning === true ? oldest : running[0];
 }
 
 function consequenceOf({ isStale }: Task, { isFull }: PartitionWork): string {

@@ -2,7 +2,7 @@ import { backoff } from '../../common/backoff';
 import { delay } from '../../common/delay';
 import { errorText } from '../../common/errorText';
 import { wrongArguments } from '../../common/wrongArguments';
-import { RETRY_BACKOFF } from '../forEach/Task';
+import { RETRY_BACKOFF } from '../forEach/Retries';
 import { WorkThread, type WorkThreadSettings } from './WorkThread';
 
 /** Provides a loop with a thread that has loaded the application's module, and replaces that thread when it has died. */

@@ -29,6 +29,7 @@ const WINDOW = 'lib/stream/window/Window.ts';
 const WINDOW_LOOP = 'lib/stream/window/WindowLoop.ts';
 const RUN_TASK = 'lib/stream/forEach/runTask.ts';
 const PARTITION_WORK = 'lib/stream/forEach/PartitionWork.ts';
+const RETRIES = 'lib/stream/forEach/Retries.ts';
 const END_OFFSETS = 'lib/stream/EndOffsets.ts';
 const EMPTY_STREAMS = 'lib/consumption/EmptyStreams.ts';
 const COPIES = 'lib/group/migration/OffsetCopies.ts';
@@ -545,7 +546,7 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 90,
     rule: 'concurrency holds',
     edits: [
-      { file: 'lib/stream/forEach/Slots.ts', find: 'task.mayRetry && !this.#mayCall', replace: 'false' },
+      { file: 'lib/stream/forEach/Slots.ts', find: '!signal.aborted && !this.#mayCall', replace: 'false' },
     ],
   },
   {
@@ -618,9 +619,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'a drain cancels the retries of an overtaken message',
     searchFrom: 22,
     rule: 'nothing is repeated',
-    edits: [
-      { file: PARTITION_WORK, find: 'task.endRetriesAt(this.#retriesEndMs);', replace: 'task.endRetries();' },
-    ],
+    edits: [{ file: RETRIES, find: 'drain.startMs === null || !keepsRetries(drain)', replace: 'true' }],
   },
   {
     name: 'largest skips what retention has left',
