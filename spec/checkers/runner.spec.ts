@@ -208,12 +208,12 @@ describe('npm run test:release', () => {
 });
 
 describe('the contributing page', () => {
-  it('names steps of the release tier for each folder of lib', async () => {
+  it('names steps of the release tier for the files and each folder of lib', async () => {
     const page = readFileSync(path.join(ROOT, 'docs/internals/contributing.md'), 'utf8');
     const [table = ''] = /^\| Folder in `lib\/`.*?\n\n/ms.exec(page) ?? [];
-    const rows = [...table.matchAll(/^\| `(\w+)` +\| `(.+)`/gm)];
+    const rows = [...table.matchAll(/^\| `?([\w ]*\w)`? +\| `(.+)`/gm)];
     const folders = readdirSync(path.join(ROOT, 'lib')).filter((name) => path.extname(name) === '');
-    expect(rows.map(([, folder]) => folder)).toEqual(folders.sort());
+    expect(rows.map(([, folder]) => folder)).toEqual(['its own files', ...folders.sort()]);
 
     const options = await readOptions([
       '--tier=release',
