@@ -59,14 +59,19 @@ describe('npm run test:all', () => {
     ['spec/real/support/program.js', ['a', 'b']],
     ['spec/real/b.spec.ts', ['b']],
     ['bench/main.ts', ['bench']],
-    ['README.md', []],
+    ['README.md', ['b']],
+    ['docs/guide/recipes.md', ['b']],
+    ['docs/reference/compatibility.md', []],
+    ['bench/results/latest.md', []],
   ])('after a change to %s, repeats %j', (changed, repeated) => {
     const write = (file: string, text = '// more'): void => {
       mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
       appendFileSync(path.join(folder, file), text);
     };
     execFileSync('git', ['init', '--quiet', folder]);
-    for (const file of ['lib/index.ts', 'spec/tools/soak/figures.ts', STEPS.b]) write(file);
+    for (const file of ['lib/index.ts', 'spec/tools/soak/figures.ts']) write(file);
+    write('spec/support/recipes.ts', "blocksOf('guide/recipes.md');");
+    write(STEPS.b, "import '../support/recipes';\n");
     write('bench/main.ts', "import '../spec/tools/soak/figures';");
     write(STEPS.a, "import '../tools/soak/figures';");
     const before = new Code(folder);
