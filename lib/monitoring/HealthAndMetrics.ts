@@ -3,7 +3,7 @@ import type { Context } from '../config/Context';
 import { HealthCheck } from './HealthCheck';
 import { Metrics } from './Metrics';
 import type { ConnectorMetrics } from './metricTable';
-import type { Monitored } from './Monitored';
+import type { ConnectorView } from './ConnectorView';
 import { OpenTransactions } from './OpenTransactions';
 import type { Health } from './problems';
 
@@ -11,18 +11,18 @@ const SAMPLE_MS = 1_000;
 const REFRESH_MS = 5_000;
 
 /**
- * Runs the periodic tasks that keep a connector's metrics and health up to date. To avoid needless requests, two
- * lookups start only on demand. The lookup of end offsets starts after the application first calls `metrics()`. The
- * lookup of partition owners starts after it first calls `health()`.
+ * Provides a connector's health and metrics, and runs the periodic tasks that keep them up to date. To avoid needless
+ * requests, two lookups start only on demand. The lookup of end offsets starts after the application first calls
+ * `metrics()`. The lookup of partition owners starts after it first calls `health()`.
  */
-export class Monitor {
+export class HealthAndMetrics {
   readonly #context: Context;
   readonly #metrics: Metrics;
   readonly #health: HealthCheck;
   readonly #transactions: OpenTransactions;
   readonly #wanted = new Set<'metrics' | 'health'>();
 
-  constructor(context: Context, source: Monitored) {
+  constructor(context: Context, source: ConnectorView) {
     this.#context = context;
     this.#metrics = new Metrics(context, source);
     this.#health = new HealthCheck(context, source);

@@ -6,7 +6,7 @@ import type { GroupMembership } from '../group/GroupMembership';
 import type { WorkFailures } from '../stream/forEach/WorkFailures';
 
 /** The parts of a connector that metrics and health look at. */
-export interface Monitored {
+export interface ConnectorView {
   readonly consumption: Pick<Consumption, 'claimed' | 'stalls' | 'streams' | 'budget' | 'isCooperative'>;
   readonly workFailures: Pick<WorkFailures, 'totals'>;
   readonly membership: () => Pick<
