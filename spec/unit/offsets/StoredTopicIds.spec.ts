@@ -112,7 +112,7 @@ describe('offsets that were stored with another topic id', () => {
     expect(await offsetsIn(storeAt(reporting('B')))).toEqual([5, 5]);
   });
 
-  it('are ignored by peek, but not marked', async () => {
+  it('are ignored by peek, which records no recreation', async () => {
     withOffsets('{"id":"A"}');
     const positions = await storeAt(reporting('B')).peek([T0]);
     expect([[...positions.values()], nodeText()]).toEqual([[null], '{"id":"A"}']);
@@ -128,8 +128,8 @@ describe('offsets that were stored with another topic id', () => {
 describe('stored data without the field id', () => {
   it.each([
     ['nothing, as Scala members and release 1 leave it', ''],
-    ["release 1's mark for this topic", '{"topic_id":"B"}'],
-    ["release 1's mark for an earlier topic", '{"topic_id":"A"}'],
+    ["release 1's record of this recreation", '{"topic_id":"B"}'],
+    ["release 1's record of an earlier recreation", '{"topic_id":"A"}'],
     ['unrelated data', 'a note of some tool'],
   ])("keeps its offsets, also after a commit, if the topic's znode has %s", async (_, data) => {
     withOffsets(data);
@@ -139,7 +139,7 @@ describe('stored data without the field id', () => {
     expect([nodeText(), await offsetsIn(storeAt(reporting('B')))]).toEqual([data || '{"id":"B"}', [6, 5]]);
   });
 
-  it("loses the offsets that are older than release 1's mark", async () => {
+  it("loses the offsets that are older than release 1's record of a recreation", async () => {
     withOffsets('');
     fake.put(NODE, '{"topic_id":"B"}', '0x0');
     fake.put(paths.offset('t', 1), '2', '0x0');
@@ -161,7 +161,7 @@ describe('a recreation that a running member notices', () => {
     expect(await offsetsIn(late.store)).toEqual([null, null]);
   });
 
-  it('is marked even if another member stores the old id at the same time', async () => {
+  it('is recorded even if another member stores the old id at the same time', async () => {
     fake.before = (request) => {
       if (request === `write ${NODE}` && nodeText() === '') fake.put(NODE, '{"id":"A"}', '0x0');
     };
@@ -170,7 +170,7 @@ describe('a recreation that a running member notices', () => {
     expect(nodeText()).toBe('{"topic_id":"B","id":"B"}');
   });
 
-  it('is not marked while brokers are registered in ZooKeeper', async () => {
+  it('is not recorded while brokers are registered in ZooKeeper', async () => {
     registerBroker();
     const { store, topicIds } = zookeeperStore(fake);
     topicIds.recreated('t', 'B');

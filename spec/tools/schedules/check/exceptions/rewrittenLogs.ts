@@ -299,8 +299,8 @@ export const newOwnerNoticesRecreationLate = exception(
 
 /**
  * On KRaft brokers, allows repeats after an owner has found no offset, if the topic was recreated before the group had
- * committed for it in ZooKeeper. No old topic id is stored then, so a new member commits without marking the recreation,
- * and the mark of a member that notices it later discards those offsets.
+ * committed for it in ZooKeeper. No old topic id is stored then, so a new member commits without recording the
+ * recreation, and a member that records it later discards those offsets.
  */
 export const lateMarkDiscardsNewOffsets = exception(
   (history, { name, ownerships }: PartitionHistory, { rule, atMs }: Violation) => {
