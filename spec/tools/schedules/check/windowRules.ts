@@ -7,7 +7,7 @@ import {
   earlyTimerMs,
   realServerSlackMs,
   stalledProcessEndsWindowLate,
-  windowEndsBeforeNotice,
+  windowEndsBeforeResetOrError,
   windowTimerMs,
 } from './exceptions';
 import { TRANSIT_MS, type History } from './History';
@@ -38,7 +38,7 @@ export function* windowsEndInTime(
     const isEarly = !opened.hasUntil && readMs < Math.min(toldMs, ...owners.map(stoppedMs)) - marginMs;
     if (
       isEarly &&
-      !windowEndsBeforeNotice(history, window, ownerships) &&
+      !windowEndsBeforeResetOrError(history, window, ownerships) &&
       !drainIsNotRecorded(history, window)
     )
       yield violation(rule, window, readMs, 'ended without a reason');

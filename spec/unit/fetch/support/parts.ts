@@ -83,9 +83,9 @@ export function takeAll(queue: BlockingQueue): string[] {
     reader.open();
     for (const { offset } of reader.take(AS_FETCHED, Infinity, Infinity) ?? [])
       taken.push(`${partition}@${offset}`);
-    for (let notice = reader.takeNotice(false); notice !== undefined; notice = reader.takeNotice(false))
+    for (let next = reader.takeResetOrError(false); next !== undefined; next = reader.takeResetOrError(false))
       taken.push(
-        notice.kind === 'reset' ? `${partition}>${notice.nextOffset}` : `${partition}!${notice.error.code}`,
+        next.kind === 'reset' ? `${partition}>${next.nextOffset}` : `${partition}!${next.error.code}`,
       );
     if (reader.canOpen) queue.lineUp(info);
   }

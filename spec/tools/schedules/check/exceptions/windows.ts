@@ -28,7 +28,7 @@ export const stalledProcessEndsWindowLate = exception(
  * error, so that the function can finish its file first.
  * Limit of the measurement: the history does not show when a loop reaches a reset or an error that is queued behind messages.
  */
-export const windowEndsBeforeNotice = exception(
+export const windowEndsBeforeResetOrError = exception(
   (history, window: Window, ownerships: readonly Ownership[]) => {
     const { member, opened, readMs, closedMs } = window;
     const wasReset = ({ partition, fromMs }: Ownership): boolean =>
