@@ -451,13 +451,15 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'left message skipped',
     rule: 'left messages come again',
-    edits: [{ file: 'lib/stream/LeftMessages.ts', find: 'partition.repeatUnfinished()', replace: 'null' }],
+    edits: [
+      { file: 'lib/stream/RedeliveryAfterBreak.ts', find: 'partition.repeatUnfinished()', replace: 'null' },
+    ],
   },
   {
     name: 'leaving twice is no error',
     searchFrom: 4,
     rule: 'left messages come again',
-    edits: [{ file: 'lib/stream/LeftMessages.ts', find: 'count === 2', replace: 'false' }],
+    edits: [{ file: 'lib/stream/RedeliveryAfterBreak.ts', find: 'count === 2', replace: 'false' }],
   },
   {
     name: 'the connector commits the message in progress',

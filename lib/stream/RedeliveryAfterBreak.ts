@@ -6,7 +6,7 @@ import type { PartitionTopicInfo } from './partition/PartitionTopicInfo';
 
 type Settings = Pick<LoopSettings, 'threadId' | 'logger'>;
 
-interface LeftMessage {
+interface Break {
   readonly offset: number;
   /** The partition's count of seeks and resets. After another one, the same offset is read anew, so counting starts over. */
   readonly jumps: number;
@@ -21,11 +21,11 @@ interface LeftMessage {
  * A program that takes one message per loop would then get the same one for ever, so the second repeat is an error.
  * Later ones are not, because a program that retries a failing message must be able to go on.
  */
-export class LeftMessages {
+export class RedeliveryAfterBreak {
   readonly #settings: Settings;
   readonly #failures: LoopFailures;
   /** For each partition, the message at which a loop was last left. */
-  readonly #left = new WeakMap<PartitionTopicInfo, LeftMessage>();
+  readonly #breaks = new WeakMap<PartitionTopicInfo, Break>();
   #hasWarned = false;
 
   constructor(settings: Settings, failures: LoopFailures) {
@@ -48,9 +48,9 @@ export class LeftMessages {
     this.#failures.add([partition]);
     // The position can be at a transaction marker before the message, or inside a batch that was partly committed.
     const offset = Math.max(position, firstOffset);
-    const last = this.#left.get(partition);
+    const last = this.#breaks.get(partition);
     const count = last?.offset === offset && last.jumps === jumps ? last.count + 1 : 1;
-    this.#left.set(partition, { offset, jumps, count });
+    this.#breaks.set(partition, { offset, jumps, count });
     if (count === 2) {
       const context = { topic: partition.topic, partition: partition.partition, offset };
       throw new ConnectorError('LOOP_LEFT_TWICE', this.#describe('left twice', partition, offset), context);
