@@ -4,18 +4,18 @@ import type { Alarm } from '../Alarm';
 import { RETRY_BACKOFF } from './Retries';
 import type { Task } from './Task';
 
-/** The size of the messages in the returned tasks of all partitions of a loop. */
-export interface ReturnedTotal {
+/** The size of the messages in the requeued tasks of all partitions of a loop. */
+export interface RequeuedTotal {
   bytes: number;
 }
 
 /** Holds the tasks of one partition that have run, and must start again for the rest of their messages. */
-export class ReturnedTasks {
+export class RequeuedTasks {
   readonly #alarm: Alarm;
-  readonly #total: ReturnedTotal;
+  readonly #total: RequeuedTotal;
   readonly #tasks = new Map<Task, { readonly dueMs: MonotonicMs; readonly bytes: number }>();
 
-  constructor(alarm: Alarm, total: ReturnedTotal) {
+  constructor(alarm: Alarm, total: RequeuedTotal) {
     this.#alarm = alarm;
     this.#total = total;
   }
