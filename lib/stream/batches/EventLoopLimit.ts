@@ -33,7 +33,7 @@ interface Cut {
  * code. So if much smaller batches block about as long, the cut is undone, and such blocks are tolerated for a while.
  * A member without a group has no session to lose, so its batches are never cut.
  */
-export class BlockLimit {
+export class EventLoopLimit {
   readonly #times: { readonly dangerousMs: number };
   #limit = new SizeLimit();
   /** Null unless there is a cut that may be undone. */
