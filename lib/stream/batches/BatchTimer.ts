@@ -13,7 +13,7 @@ const SAMPLES_PER_LIMIT = 8;
 
 /** What the timer needs to know about its stream. */
 interface TimedStream {
-  /** See `EventLoopTurn.heldByOthersMs`. */
+  /** See `TimeSlicer.heldByOthersMs`. */
   readonly heldByOthersMs: () => number;
   readonly isLeftOut: () => boolean;
 }

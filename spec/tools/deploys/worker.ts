@@ -4,7 +4,7 @@
  */
 import net, { type ServerOpts, type TcpNetConnectOpts } from 'node:net';
 
-import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { TimeSlicer } from '../../../lib/stream/TimeSlicer';
 import { randomOf } from '../../support/randomOf';
 import { redirect } from '../schedules/network/redirect';
 import { SimulatedNetwork } from '../schedules/simulated/SimulatedNetwork';
@@ -30,7 +30,7 @@ Object.assign(net, {
 // `redirect` normally routes connections through proxies. Here it has no proxies, and is called only so that
 // `net.createConnection` and `net.connect(port, host)` also use the simulated network.
 redirect(() => ({}));
-Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
+Object.defineProperty(TimeSlicer, 'shared', { get: () => simulation.current.timeSlicer });
 Math.random = randomOf(seed);
 
 function playWorkload(): Promise<unknown> {

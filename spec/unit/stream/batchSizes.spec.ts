@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { silentLogger } from '../../../lib/common/logger';
 import type { BatchOptions, KafkaStream, MessageBatch } from '../../../lib/common/types';
 import { BatchLimits } from '../../../lib/stream/batches/BatchLimits';
-import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { TimeSlicer } from '../../../lib/stream/TimeSlicer';
 import { forEachWindow } from '../../../lib/stream/window/forEachWindow';
 import { parts } from './support/messageStreams';
 import { feed } from './support/parts';
@@ -140,14 +140,14 @@ describe.each(Object.entries(LOOPS))('the size of batches in %s', (_, read) => {
   });
 
   it('does not shrink because another stream blocks the event loop', async () => {
-    const turn = new EventLoopTurn();
-    const other = parts({ turn });
+    const timeSlicer = new TimeSlicer();
+    const other = parts({ timeSlicer });
     const computing = other.stream.forEach(() => block(5_000));
     const work = (): Promise<void> => {
       feed(other.a, 1);
       return sleep(300);
     };
-    expect(await sizesOf(2, work, { maxMessages: 400 }, { turn })).toEqual([400, 400]);
+    expect(await sizesOf(2, work, { maxMessages: 400 }, { timeSlicer })).toEqual([400, 400]);
     expect(blockedMs).toBeGreaterThanOrEqual(5_000);
     other.stream.close();
     await computing;

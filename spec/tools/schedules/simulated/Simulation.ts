@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 
 import type { Routes } from '../network/redirect';
-import { EventLoopTurn, ExitWarnings, NameLookUps } from './processWide';
+import { ExitWarnings, NameLookUps, TimeSlicer } from './processWide';
 import type { SimulatedNames } from './SimulatedNames';
 
 /** Node's own `setImmediate`, saved before `simulateTime` replaces it. */
@@ -30,11 +30,11 @@ export class SimulatedProcess {
   /** Stands in for Node's `process`, so that a member's exit listener disappears when the member is killed. */
   readonly emitter = new EventEmitter();
   /**
-   * The library has one `ExitWarnings`, `EventLoopTurn` and `NameLookUps` per process, so each simulated process needs
+   * The library has one `ExitWarnings`, `TimeSlicer` and `NameLookUps` per process, so each simulated process needs
    * its own.
    */
   readonly exitWarnings = new ExitWarnings(this.emitter);
-  readonly turn = new EventLoopTurn();
+  readonly timeSlicer = new TimeSlicer();
   readonly lookUps = new NameLookUps();
   readonly handles = new Set<Handle>();
   /** Events that became due during a stall. */

@@ -5,4 +5,4 @@
  */
 export { ExitWarnings } from '../../../../lib/common/ExitWarnings';
 export { NameLookUps } from '../../../../lib/common/NameLookUps';
-export { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
+export { TimeSlicer } from '../../../../lib/stream/TimeSlicer';

@@ -17,7 +17,7 @@ import { Player } from '../play/Player';
 import { serveSeeds } from '../play/serveSeeds';
 import type { World } from '../play/World';
 import { embeddedServers } from './embeddedServers';
-import { EventLoopTurn, ExitWarnings, NameLookUps } from './processWide';
+import { ExitWarnings, NameLookUps, TimeSlicer } from './processWide';
 import { recordDowngrades } from './recordDowngrades';
 import { recordExpiry } from './recordExpiry';
 import { SimulatedMember } from './SimulatedMember';
@@ -57,7 +57,7 @@ Object.assign(dns, {
 Object.assign(crypto, {
   randomUUID: () => Array.from({ length: 32 }, () => Math.floor(Math.random() * 16).toString(16)).join(''),
 });
-Object.defineProperty(EventLoopTurn, 'shared', { get: () => simulation.current.turn });
+Object.defineProperty(TimeSlicer, 'shared', { get: () => simulation.current.timeSlicer });
 Object.defineProperty(ExitWarnings, 'shared', { get: () => simulation.current.exitWarnings });
 Object.defineProperty(NameLookUps, 'shared', { get: () => simulation.current.lookUps });
 redirect(() => simulation.current.routes);

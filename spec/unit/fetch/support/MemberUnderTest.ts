@@ -14,10 +14,10 @@ import { OldPartitions } from '../../../../lib/group/OldPartitions';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
 import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
-import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
 import { MessageStream } from '../../../../lib/stream/MessageStream';
 import { ALL } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { TimeSlicer } from '../../../../lib/stream/TimeSlicer';
 import { drainTimeoutOf } from '../../../support/drainTimeoutOf';
 import { waitFor } from '../../../support/waitFor';
 import { MemoryOffsetStore } from '../../offsets/support/MemoryOffsetStore';
@@ -91,7 +91,7 @@ export class MemberUnderTest implements AsyncDisposable {
       consumerId: 'g_a',
       oldPartitions: this.oldPartitions,
     });
-    const turn = new EventLoopTurn();
+    const timeSlicer = new TimeSlicer();
     this.streams = Array.from({ length: threads }, (_, thread) => {
       const stream = new MessageStream<Buffer, Buffer>({
         groupId: 'g',
@@ -99,7 +99,7 @@ export class MemberUnderTest implements AsyncDisposable {
         commitsAutomatically: config['auto.commit.enable'],
         startsAtEndByDefault: false,
         topic,
-        turn,
+        timeSlicer,
         workFailures: new WorkFailures(context.logger),
         maxPollRecords: config['max.poll.records'],
         fetchBytes: 1024 * 1024,

@@ -7,7 +7,6 @@ import { silentLogger } from '../../../../lib/common/logger';
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
 import { MessageCursor } from '../../../../lib/kafka/records/MessageCursor';
 import { BlockingQueue, type BlockingQueueSettings } from '../../../../lib/stream/BlockingQueue';
-import { EventLoopTurn } from '../../../../lib/stream/EventLoopTurn';
 import { WorkFailures } from '../../../../lib/stream/forEach/WorkFailures';
 import { MemoryBudget } from '../../../../lib/stream/memory/MemoryBudget';
 import {
@@ -16,6 +15,7 @@ import {
   type MessageStreamSettings,
 } from '../../../../lib/stream/MessageStream';
 import { PartitionTopicInfo } from '../../../../lib/stream/partition/PartitionTopicInfo';
+import { TimeSlicer } from '../../../../lib/stream/TimeSlicer';
 import { messageSet, type SpecMessage } from '../../kafka/support/encodeMessageSet';
 
 /** A lease that ends when the spec says. */
@@ -104,7 +104,7 @@ export function streamOf(settings: Partial<MessageStreamSettings<Buffer, Buffer>
     fetchBytes: 1024,
     batchLimits: null,
     workFailures: new WorkFailures(silentLogger),
-    turn: new EventLoopTurn(),
+    timeSlicer: new TimeSlicer(),
     logger: silentLogger,
     commit: () => Promise.reject(new Error('this stream has no connector')),
     onFailure: (_, error) => failures.push(error),

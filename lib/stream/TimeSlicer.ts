@@ -23,15 +23,15 @@ interface Waiter {
  * The holder keeps that right until the microtask queue is empty, which means that it is waiting for something, such as
  * I/O. The next stream then becomes the holder.
  */
-export class EventLoopTurn {
+export class TimeSlicer {
   /** The instance that all connectors in the process use, because they share one event loop. */
-  static readonly shared = new EventLoopTurn();
+  static readonly shared = new TimeSlicer();
 
   /** The value of Date.now() at the start of the current time slice. */
   #sliceStartMs = 0;
   /** The `setImmediate` callback that will end the current time slice. Null if no such callback is scheduled. */
-  #pendingTurn: (() => void) | null = null;
-  #isSecondTurn = false;
+  #pendingSlice: (() => void) | null = null;
+  #isSecondYield = false;
   #holder: object | null = null;
   #heldSinceMs = 0;
   /**
@@ -58,7 +58,7 @@ export class EventLoopTurn {
       return isResumed || !this.#isSliceOver(nowMs);
     }
     if (this.#holder !== null || this.#waiting.length > 0) return false;
-    if (wasIdle && this.#pendingTurn === null) this.#sliceStartMs = nowMs;
+    if (wasIdle && this.#pendingSlice === null) this.#sliceStartMs = nowMs;
     if (this.#isSliceOver(nowMs)) return false;
     this.#hold(stream, nowMs);
     return true;
@@ -69,7 +69,7 @@ export class EventLoopTurn {
     this.#waiting.push({ stream, resume });
     // Schedule the `setImmediate` callback even if one seems to be pending. If a test's fake timers have dropped the
     // pending callback, every connector in the process would otherwise hang from then on.
-    this.#scheduleTurn();
+    this.#scheduleSlice();
   }
 
   /**
@@ -91,7 +91,7 @@ export class EventLoopTurn {
   #hold(stream: object, nowMs: number): void {
     this.#holder = stream;
     this.#heldSinceMs = nowMs;
-    if (this.#pendingTurn === null) this.#scheduleTurn();
+    if (this.#pendingSlice === null) this.#scheduleSlice();
     afterMicrotasks(this.#onHolderWaits);
   }
 
@@ -130,21 +130,21 @@ export class EventLoopTurn {
    * Schedules the start of the next time slice with `setImmediate`. A callback that was scheduled earlier becomes a
    * no-op.
    */
-  #scheduleTurn(): void {
-    const turn = (): void => {
-      if (this.#pendingTurn !== turn) return;
+  #scheduleSlice(): void {
+    const startSlice = (): void => {
+      if (this.#pendingSlice !== startSlice) return;
       const nowMs = Date.now();
-      this.#pendingTurn = this.#holder = null;
-      this.#isSecondTurn = !this.#isSecondTurn && nowMs - this.#sliceStartMs >= LONG_SLICE_MS;
-      if (this.#isSecondTurn) {
-        this.#scheduleTurn();
+      this.#pendingSlice = this.#holder = null;
+      this.#isSecondYield = !this.#isSecondYield && nowMs - this.#sliceStartMs >= LONG_SLICE_MS;
+      if (this.#isSecondYield) {
+        this.#scheduleSlice();
         return;
       }
       this.#sliceStartMs = nowMs;
       this.#resumeNext(nowMs);
     };
-    this.#pendingTurn = turn;
-    setImmediate(turn);
+    this.#pendingSlice = startSlice;
+    setImmediate(startSlice);
   }
 }
 

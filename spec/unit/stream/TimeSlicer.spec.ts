@@ -2,7 +2,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 
 import type { KafkaStream, Message } from '../../../lib/common/types';
 import { decoders } from '../../../lib/stream/decoders';
-import { EventLoopTurn } from '../../../lib/stream/EventLoopTurn';
+import { TimeSlicer } from '../../../lib/stream/TimeSlicer';
 import { holdUp, TurnMeter } from '../../support/TurnMeter';
 import { parts, read } from './support/messageStreams';
 import { feed } from './support/parts';
@@ -49,8 +49,8 @@ describe('the event loop', () => {
   it.each(Object.entries(LOOPS))(
     'gets to run after each slow message of four streams, which are served in turn: %s',
     async (_, loop) => {
-      const turn = new EventLoopTurn();
-      const all = Array.from({ length: 4 }, () => parts({ turn }));
+      const timeSlicer = new TimeSlicer();
+      const all = Array.from({ length: 4 }, () => parts({ timeSlicer }));
       using turns = new TurnMeter();
       const order: number[] = [];
       const loops = all.map(({ stream }, index) =>
@@ -106,8 +106,8 @@ describe('the event loop', () => {
 
   it('does not have to run between streams with fast handlers', async () => {
     jest.spyOn(Date, 'now').mockReturnValue(1_000);
-    const turn = new EventLoopTurn();
-    const all = Array.from({ length: 20 }, () => parts({ turn }));
+    const timeSlicer = new TimeSlicer();
+    const all = Array.from({ length: 20 }, () => parts({ timeSlicer }));
     for (const { a } of all) feed(a, 5);
     using turns = new TurnMeter();
     await Promise.all(all.map(({ stream }) => read(stream, 5).then(() => turns.add())));
@@ -115,29 +115,32 @@ describe('the event loop', () => {
   });
 });
 
-describe('EventLoopTurn', () => {
+describe('TimeSlicer', () => {
   const [one, other] = [{}, {}];
 
   it('lets a stream run for 3 ms, or until the clock is set back', () => {
-    const turn = new EventLoopTurn();
+    const timeSlicer = new TimeSlicer();
     const times = [1_000, 1_002, 1_003, 999];
-    expect(times.map((nowMs) => turn.admits(one, nowMs, true))).toEqual([true, true, false, false]);
+    expect(times.map((nowMs) => timeSlicer.admits(one, nowMs, true))).toEqual([true, true, false, false]);
   });
 
   it('lets a resumed stream run once, even if its time slice has already expired', async () => {
-    const turn = new EventLoopTurn();
-    await new Promise<void>((resolve) => turn.wait(one, resolve));
+    const timeSlicer = new TimeSlicer();
+    await new Promise<void>((resolve) => timeSlicer.wait(one, resolve));
     const lateMs = Date.now() + 10;
-    expect([turn.admits(one, lateMs, false), turn.admits(one, lateMs, false)]).toEqual([true, false]);
+    expect([timeSlicer.admits(one, lateMs, false), timeSlicer.admits(one, lateMs, false)]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('recovers from fake timers that have dropped its callbacks', async () => {
-    const turn = new EventLoopTurn();
+    const timeSlicer = new TimeSlicer();
     jest.useFakeTimers();
-    turn.admits(one, Date.now(), true);
+    timeSlicer.admits(one, Date.now(), true);
     jest.useRealTimers();
     const resume = jest.fn();
-    turn.wait(other, resume);
+    timeSlicer.wait(other, resume);
     for (let turns = 0; turns < 3; turns += 1) await nextTurn();
     expect(resume).toHaveBeenCalledTimes(1);
   });
