@@ -13,13 +13,13 @@ export function nodesOf({ zookeeper }: ClusterAccess, group: string): MigrationN
 
 /**
  * Keeps a migrating group from switching back to ZooKeeper while the caller commits the group's offsets to Kafka. To do
- * so, it takes the steward role, which is the exclusive right to advance the migration. The caller keeps the role until
+ * so, it takes the role of migration controller, which alone may advance the migration. The caller keeps the role until
  * its ZooKeeper session ends.
  *
  * Returns false if another process has the role, or if the migration state has changed since the caller read it.
  */
 export async function holdState(nodes: MigrationNodes, { nodeVersion }: RecordedState): Promise<boolean> {
-  return (await nodes.claimSteward()) && (await nodes.read())?.nodeVersion === nodeVersion;
+  return (await nodes.claimController()) && (await nodes.read())?.nodeVersion === nodeVersion;
 }
 
 /**

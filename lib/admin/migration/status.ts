@@ -37,7 +37,7 @@ export interface StatusSnapshot {
   readonly status: MigrationStatus;
 }
 
-type StewardNode = Awaited<ReturnType<MigrationNodes['steward']>>;
+type ControllerNode = Awaited<ReturnType<MigrationNodes['controller']>>;
 
 const NOT_MIGRATING = 'it does not have group.membership=migrating';
 
@@ -87,15 +87,15 @@ export async function readSnapshot(
   assertExists(access, record);
   const state = record.zookeeper?.migration?.state;
   const phase = state?.phase ?? (await unrecordedPhase(access, record, isFinishing));
-  const steward = state === undefined ? null : await nodesOf(access, group).steward();
-  return snapshotOf(access, record, phase, steward);
+  const controller = state === undefined ? null : await nodesOf(access, group).controller();
+  return snapshotOf(access, record, phase, controller);
 }
 
 export function snapshotOf(
   access: ClusterAccess,
   record: GroupRecord,
   phase: MigrationPhase,
-  steward: StewardNode,
+  controller: ControllerNode,
 ): StatusSnapshot {
   const state = record.zookeeper?.migration?.state;
   const goal = state?.goal ?? (phase === 'zookeeper' ? 'zookeeper' : 'coordinator');
@@ -112,7 +112,7 @@ export function snapshotOf(
     goal,
     validStore: hasMoved(phase) ? 'kafka' : validStoreOf(record),
     calledOff: state?.calledOff ?? null,
-    waitingFor: isAtRest ? null : waitingFor(phase, steward),
+    waitingFor: isAtRest ? null : waitingFor(phase, controller),
     members,
     obstacles: obstacles.map(({ text }) => text),
     offsets: offsetsOf(record),
@@ -156,9 +156,9 @@ async function unrecordedPhase(
   );
 }
 
-function waitingFor(phase: MigrationPhase, steward: StewardNode): string | null {
+function waitingFor(phase: MigrationPhase, controller: ControllerNode): string | null {
   if (phase === 'finished') return 'finish to remove the nodes in ZooKeeper';
-  return steward === null ? 'a migrating member to take the next step' : steward.waitingFor;
+  return controller === null ? 'a migrating member to take the next step' : controller.waitingFor;
 }
 
 function obstaclesOf({ metadata }: ClusterAccess, record: GroupRecord, phase: MigrationPhase): Obstacle[] {

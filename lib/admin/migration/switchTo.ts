@@ -3,7 +3,7 @@ import { delay } from '../../common/delay';
 import { excerpt } from '../../common/excerpt';
 import type { MigrationNodes, RecordedState } from '../../group/migration/MigrationNodes';
 import { blocked, type GroupSide } from '../../group/migration/phases';
-import { Steward } from '../../group/migration/Steward';
+import { MigrationController } from '../../group/migration/MigrationController';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { coordinatedGroupOf, hasMoved } from '../groups/migrationState';
 import type { MigrationStatus } from '../types';
@@ -96,10 +96,10 @@ async function whileUnderWay(
   deadline: Deadline,
 ): Promise<void> {
   while (!deadline.isOver) {
-    const [state, steward] = await Promise.all([nodes.read(), nodes.steward()]);
-    if (state?.goal !== goal || state.phase === goal || state.phase === 'finished' || steward === null)
+    const [state, controller] = await Promise.all([nodes.read(), nodes.controller()]);
+    if (state?.goal !== goal || state.phase === goal || state.phase === 'finished' || controller === null)
       return;
-    showWaiting(setup, awaitedBy({ ...state, ...steward }));
+    showWaiting(setup, awaitedBy({ ...state, ...controller }));
     await delay(POLL_MS, setup.signal);
   }
 }
@@ -125,21 +125,29 @@ function isAbandoned({ record, status: { phase, goal, members } }: StatusSnapsho
 }
 
 /**
- * Moves the group from the coordinator back to ZooKeeper when no member is running to do it. This needs the steward
- * role, which is the exclusive right to advance the migration. Returns false if another process has that role. The role
+ * Moves the group from the coordinator back to ZooKeeper when no member is running to do it. This needs the role of
+ * migration controller, which alone may advance the migration. Returns false if another process has that role. The role
  * ends with the ZooKeeper session, so it is released even if this process is killed.
  */
 async function standIn(access: ClusterAccess, group: string): Promise<boolean> {
   const { config, logger, signal, cluster, serverTimeoutMs } = access;
   const nodes = nodesOf(access, group);
-  if (!(await nodes.claimSteward())) return false;
+  if (!(await nodes.claimController())) return false;
   await withKafkaGroup(access, group, async (kafka) => {
-    const steward = new Steward({ config, logger, signal, nodes, kafka, cluster, generation: () => null });
+    const controller = new MigrationController({
+      config,
+      logger,
+      signal,
+      nodes,
+      kafka,
+      cluster,
+      generation: () => null,
+    });
     // Stop before the call times out, so that the caller can still report what the switch is waiting for.
     for (let waitedMs = 0; waitedMs < serverTimeoutMs;) {
       const state = await nodes.read();
       if (state?.goal !== 'zookeeper' || state.phase === 'zookeeper') return;
-      const pauseMs = await steward.step(state);
+      const pauseMs = await controller.step(state);
       await delay(pauseMs, signal);
       signal.throwIfAborted();
       waitedMs += pauseMs;

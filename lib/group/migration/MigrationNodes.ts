@@ -38,20 +38,20 @@ export interface RegisteredMember {
  *   the id creates this znode.
  * - `migration/members/[session id]`: a member's readiness report. A member creates it before it registers, in the same
  *   session. So a registration or owner znode without a report belongs to a member that cannot migrate.
- * - `migration/steward`: an ephemeral lock. Its owner, the steward, performs the migration's steps, and stores in it
- *   what it is waiting for.
+ * - `migration/steward`: an ephemeral lock. Its owner, the migration controller, performs the migration's steps, and
+ *   stores in it what it is waiting for.
  */
 export class MigrationNodes {
   readonly session: ZookeeperSession;
   readonly paths: GroupPaths;
   readonly #members: string;
-  readonly #steward: string;
+  readonly #controller: string;
 
   constructor(session: ZookeeperSession, group: string) {
     this.session = session;
     this.paths = new GroupPaths(group);
     this.#members = `${this.paths.migration}/members`;
-    this.#steward = `${this.paths.migration}/steward`;
+    this.#controller = `${this.paths.migration}/steward`;
   }
 
   /**
@@ -163,26 +163,26 @@ export class MigrationNodes {
   }
 
   /**
-   * Tries to make this session the steward, the one member that performs the migration's steps. Returns true if it is
-   * the steward afterwards. Sets a watch on the steward's znode.
+   * Tries to make this session the migration controller, the one member that performs the migration's steps. Returns
+   * true if it has that role afterwards. Sets a watch on the `steward` znode.
    */
-  async claimSteward(): Promise<boolean> {
-    const node = await this.session.exists(this.#steward, { watch: true });
+  async claimController(): Promise<boolean> {
+    const node = await this.session.exists(this.#controller, { watch: true });
     if (node !== null) return node.ephemeralOwner === this.session.id;
-    return (await this.session.create(this.#steward, null, 'ephemeral')) === 'created';
+    return (await this.session.create(this.#controller, null, 'ephemeral')) === 'created';
   }
 
   /** Publishes what the migration is waiting for. Only the owner of the `steward` znode may call this. */
   async tell(waitingFor: string): Promise<void> {
-    await this.session.write(this.#steward, Buffer.from(waitingFor));
+    await this.session.write(this.#controller, Buffer.from(waitingFor));
   }
 
   /**
-   * Returns the status of the steward, the member that performs the migration, or null if there is no steward.
-   * `waitingFor` says what the migration is waiting for, and is null if the steward has published nothing.
+   * Returns the status of the migration controller, or null if there is none.
+   * `waitingFor` says what the migration is waiting for, and is null if the controller has published nothing.
    */
-  async steward(): Promise<{ readonly waitingFor: string | null } | null> {
-    const node = await this.session.read(this.#steward);
+  async controller(): Promise<{ readonly waitingFor: string | null } | null> {
+    const node = await this.session.read(this.#controller);
     return node && { waitingFor: node.data.length === 0 ? null : node.data.toString() };
   }
 }

@@ -24,7 +24,7 @@ export interface HeldPartition extends TopicPartition {
  * members of every release, the partition then looks taken, so none of them can consume it through ZooKeeper.
  *
  * A partition cannot be locked while a member owns it. The member must first release it or lose its session, or `seize`
- * must delete the member's znode. Only the `Steward`, which performs the migration's steps, changes locks.
+ * must delete the member's znode. Only the `MigrationController`, which performs the migration's steps, changes locks.
  */
 export class OwnerLocks {
   readonly #session: ZookeeperSession;

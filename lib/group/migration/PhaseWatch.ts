@@ -17,7 +17,7 @@ import { markedPhase } from './marks';
 import { MigrationNodes } from './MigrationNodes';
 import { readsThrough, ROLES, type Store } from './phases';
 import { phaseWithoutState } from './phaseWithoutState';
-import { Steward, type StewardOptions } from './Steward';
+import { MigrationController, type MigrationControllerOptions } from './MigrationController';
 
 const AFTER_FAILURE = { firstMs: 50, maxMs: 2_000 };
 /**
@@ -28,7 +28,7 @@ const AFTER_FAILURE = { firstMs: 50, maxMs: 2_000 };
 const MARKS_INTERVAL_MS = 1_000;
 
 export interface PhaseWatchOptions
-  extends Pick<GroupMembershipOptions, 'openSession'>, Pick<StewardOptions, 'generation'> {
+  extends Pick<GroupMembershipOptions, 'openSession'>, Pick<MigrationControllerOptions, 'generation'> {
   /** The offset store that this member's settings select. */
   readonly home: Store;
   readonly kafka: KafkaGroup;
@@ -39,8 +39,8 @@ export interface PhaseWatchOptions
 
 /**
  * Tracks the group's migration phase. It reads the phase from ZooKeeper in a separate session. If ZooKeeper is
- * unreachable, it infers the phase from the metadata of the offsets in Kafka. It also runs the `Steward`, which
- * performs the migration's steps, unless another member already does so.
+ * unreachable, it infers the phase from the metadata of the offsets in Kafka. It also runs the `MigrationController`,
+ * which performs the migration's steps, unless another member already does so.
  */
 export class PhaseWatch {
   /** The current phase, or null while it is unknown. */
@@ -58,7 +58,7 @@ export class PhaseWatch {
   /** True once this ZooKeeper session has read the cluster id, and the client accepts only brokers of that cluster. */
   #isTied = false;
   #hasSeenState = false;
-  #steward: Steward | null = null;
+  #controller: MigrationController | null = null;
   #calledOff: string | null = null;
   #running: Promise<unknown> = Promise.resolve();
 
@@ -176,12 +176,12 @@ export class PhaseWatch {
     // reason that is already there on this member's first read is not new, so record it as already reported.
     if (this.phase === null) this.#calledOff = state.calledOff;
     this.#enter(state.phase, state.calledOff);
-    if (state.phase === 'finished' || !(await nodes.claimSteward())) return config['metadata.max.age.ms'];
-    if (this.#steward !== null) return this.#steward.step(state);
+    if (state.phase === 'finished' || !(await nodes.claimController())) return config['metadata.max.age.ms'];
+    if (this.#controller !== null) return this.#controller.step(state);
     // This member has just acquired the `steward` lock, so it performs the migration's steps from now on. `state` was
     // read before that, and the lock's previous holder may have changed it since. So take no step yet. Returning 0
     // makes the caller call this method again at once, which reads the current state.
-    this.#steward = new Steward({ config, logger, signal, nodes, kafka, cluster, generation });
+    this.#controller = new MigrationController({ config, logger, signal, nodes, kafka, cluster, generation });
     return 0;
   }
 
@@ -206,7 +206,7 @@ export class PhaseWatch {
   async #currentSession(): Promise<ZookeeperSession> {
     const last = this.#session;
     if (last?.error === null) return last;
-    this.#steward = null;
+    this.#controller = null;
     this.#isTied = false;
     const { logger, signal } = this.#context;
     const { wake } = this.#wakeup;

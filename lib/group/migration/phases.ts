@@ -6,7 +6,7 @@ export type Store = 'zookeeper' | 'kafka' | 'both';
 
 export type GroupSide = 'zookeeper' | 'coordinator';
 
-/** The content of the group's `migration` znode. `Steward` describes how it changes. */
+/** The content of the group's `migration` znode. `MigrationController` describes how it changes. */
 export interface MigrationState {
   readonly phase: MigrationPhase;
   /**

@@ -289,7 +289,7 @@ export const LATE_JOIN: Lines = {
   join: { ...join(810, 'C', [], true), sentMs: -15 },
 };
 export const MARKED = { ...IN_KAFKA, isMarked: true };
-/** The partition goes from A in ZooKeeper to B at the coordinator. A is the steward. */
+/** The partition goes from A in ZooKeeper to B at the coordinator. A is the migration controller. */
 export const SWITCHED: Lines = {
   command: command(300, 400, 'switch'),
   phases: [...phase(-10, 'zookeeper'), ...phase(890, 'switching'), ...phase(960, 'coordinator')],

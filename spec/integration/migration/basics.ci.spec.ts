@@ -68,7 +68,7 @@ describe('a running group', () => {
       expect(await group.end()).toEqual(FLAWLESS);
       expect(await inKafka(group)).toEqual(await endsOf(group));
       expect(await zookeeper.exists(group.paths.root)).toBe(false);
-      // Only the steward sees each phase, however short it is.
+      // Only the migration controller sees each phase, however short it is.
       const there = ['zookeeper', ...first, 'joining', 'switching', 'coordinator'];
       const restoring = store !== 'zookeeper' && group.cluster.kafka === '3.9.1' ? ['restoring'] : [];
       expect(phasesOf(members[0])).toEqual([
@@ -125,19 +125,19 @@ describe('a running group', () => {
       },
     );
 
-    it('is not disturbed by a new steward that has last seen an earlier phase', async () => {
+    it('is not disturbed by a new migration controller that has last seen an earlier phase', async () => {
       await using group = await newGroup(SMALL);
       const [firstTap, secondTap] = [await tapFor(group), await tapFor(group)];
-      const steward = await group.join({ zookeeperConnect: firstTap.connectString });
+      const controller = await group.join({ zookeeperConnect: firstTap.connectString });
       await group.settle();
       const step = await reach({ way: 'back', phase: 'returning', store: 'zookeeper' }, group, firstTap);
       const state = secondTap.hold(({ op, path }) => op === 'getData' && path === group.paths.migration);
       const joining = group.join({ zookeeperConnect: secondTap.connectString });
       await state.held;
       step.release();
-      await group.untilPhase('zookeeper', steward);
-      await group.settle(steward);
-      await group.leave(steward);
+      await group.untilPhase('zookeeper', controller);
+      await group.settle(controller);
+      await group.leave(controller);
 
       state.release();
       await group.settle(await joining);

@@ -133,16 +133,16 @@ onEachRelease(() => {
     });
 
     it.concurrent.each([
-      ...STEPS.map((step) => ({ ...step, who: 'the steward' })),
+      ...STEPS.map((step) => ({ ...step, who: 'the migration controller' })),
       ...SHARED_STEPS.map((step) => ({ ...step, who: 'another member' })),
     ])('can shut down $who in $phase ($way)', async (step) => {
       await using group = await newGroup({ store: step.store, partitions: 2 });
       const tap = await tapFor(group);
-      const [steward, other] = [
+      const [controller, other] = [
         await group.join({ zookeeperConnect: tap.connectString }),
         await group.join(),
       ];
-      const leaving = step.who === 'the steward' ? steward : other;
+      const leaving = step.who === 'the migration controller' ? controller : other;
       await group.settle();
       await setOut(group, tap, step, () => inPhase(step.phase, leaving, () => group.leave(leaving)));
       await arrive(group, step);

@@ -27,7 +27,7 @@ const FLAPS = 12;
 const FLAP_MS = 250;
 
 const CASES = [
-  ...STEPS.map((step) => ({ ...step, who: 'the steward' })),
+  ...STEPS.map((step) => ({ ...step, who: 'the migration controller' })),
   ...SHARED_STEPS.map((step) => ({ ...step, who: 'another member' })),
 ];
 
@@ -49,11 +49,11 @@ async function sceneOf(group: Group, step: Step & { readonly who: string }): Pro
   const properties = { ...SHORT_SESSIONS, 'client.id': group.name, 'auto.commit.interval.ms': 500 };
   const victim = group.prepare({ zookeeperConnect: tap.connectString, properties });
   const other = group.prepare({ zookeeperConnect: otherTap.connectString });
-  const isSteward = step.who === 'the steward';
-  for (const member of isSteward ? [victim, other] : [other, victim]) await member.start();
+  const isController = step.who === 'the migration controller';
+  for (const member of isController ? [victim, other] : [other, victim]) await member.start();
   await group.settle();
   const strike: Scene['strike'] = (fault) =>
-    setOut(group, isSteward ? tap : otherTap, step, () => inPhase(step.phase, victim, fault));
+    setOut(group, isController ? tap : otherTap, step, () => inPhase(step.phase, victim, fault));
   return { victim, other, tap, strike };
 }
 
@@ -100,7 +100,7 @@ describe('a group gets to its goal', () => {
       });
 
       it.concurrent.each(stepsIn('preparing', 'switching', 'restoring'))(
-        'with a steward that loses the response to a lock in $phase',
+        'with a migration controller that loses the response to a lock in $phase',
         async (step) => {
           await using group = await newGroup({ store: step.store, partitions: 1 });
           const tap = await tapFor(group);

@@ -63,7 +63,7 @@ describe('the way back of a group with offsets in Kafka', () => {
     ['keeps old members locked out', true],
   ])('%s if the copy fails after the deletion', async (_, hasOldMember) => {
     const first = group.present;
-    const steward = await group.join();
+    const controller = await group.join();
     for (const member of first) await group.leave(member);
     const starting =
       hasOldMember && group.join({ name: 'old', properties: { 'group.membership': 'zookeeper' } });
@@ -71,14 +71,14 @@ describe('the way back of a group with offsets in Kafka', () => {
       'the old member',
       () => !hasOldMember || cluster.znodes().has(group.paths.id(`${group.name}_old`)),
     );
-    const forget = steward.connector.on('migration:changed', ({ phase }) => {
+    const forget = controller.connector.on('migration:changed', ({ phase }) => {
       if (phase !== 'restoring') return;
       cluster.failNextRequest({ api: 'OffsetCommit', errorCode: 'COORDINATOR_NOT_AVAILABLE' });
       forget();
     });
     await back();
     await starting;
-    expect(phasesOf(steward).includes('leaving')).toBe(!hasOldMember);
+    expect(phasesOf(controller).includes('leaving')).toBe(!hasOldMember);
     await expectReplaced();
   });
 });

@@ -17,7 +17,7 @@ import {
   type Step,
 } from '../support/migration';
 
-/** A request of the steward in the middle of a step. */
+/** A request of the migration controller in the middle of a step. */
 interface Moment extends Pick<Step, 'way' | 'store'> {
   readonly what: string;
   readonly isNow: (record: ZookeeperRecord) => boolean;
@@ -47,16 +47,16 @@ const MOMENTS: readonly Moment[] = [
 /** If a victim's session expired on a busy machine, it could miss the step that its test waits for. */
 const VICTIM_SESSIONS = { 'zookeeper.session.timeout.ms': 20_000, 'session.timeout.ms': 20_000 };
 
-/** Resolves with the steward, which is a process behind this tap. */
-async function joinStewardAndOther(group: Group, tap: ZookeeperTap): Promise<NodeMember> {
-  const steward = await group.joinProcess({
+/** Resolves with the migration controller, which is a process behind this tap. */
+async function joinControllerAndOther(group: Group, tap: ZookeeperTap): Promise<NodeMember> {
+  const controller = await group.joinProcess({
     zookeeperConnect: tap.connectString,
     properties: VICTIM_SESSIONS,
   });
-  await group.until('a steward', () => zookeeper.exists(`${group.paths.migration}/steward`));
+  await group.until('a migration controller', () => zookeeper.exists(`${group.paths.migration}/steward`));
   await group.join();
   await group.settle();
-  return steward;
+  return controller;
 }
 
 /** On a busy machine, its session may have ended before. */
@@ -78,10 +78,10 @@ precompile('lib');
 
 describe('a group gets to its goal, and repeats only what was not committed,', () => {
   onEachRelease(() => {
-    it.concurrent.each(STEPS)('if the steward is killed in $phase ($way)', async (step) => {
+    it.concurrent.each(STEPS)('if the migration controller is killed in $phase ($way)', async (step) => {
       await using group = await newGroup({ store: step.store });
       const tap = await tapFor(group);
-      const victim = await joinStewardAndOther(group, tap);
+      const victim = await joinControllerAndOther(group, tap);
       await setOut(group, tap, step, () => victim.pauseAt(`in the phase ${step.phase}`));
       await killAndGoOn(group, victim, step);
       expect(await group.end()).toEqual(FLAWLESS);
@@ -90,7 +90,7 @@ describe('a group gets to its goal, and repeats only what was not committed,', (
     it.concurrent.each(SHARED_STEPS)('if another member is killed in $phase ($way)', async (step) => {
       await using group = await newGroup({ store: step.store });
       const tap = await tapFor(group);
-      // With the default limit, the steward may give up the pause before the victim's session has expired.
+      // With the default limit, the migration controller may give up the pause before the victim's session has expired.
       await group.join({
         zookeeperConnect: tap.connectString,
         properties: { 'rebalance.drain.timeout.ms': 2_000 },
@@ -102,12 +102,12 @@ describe('a group gets to its goal, and repeats only what was not committed,', (
       expect(await group.end()).toEqual(FLAWLESS);
     });
 
-    it.concurrent.each(MOMENTS)('if the steward is killed when it $what', async (moment) => {
+    it.concurrent.each(MOMENTS)('if the migration controller is killed when it $what', async (moment) => {
       await using group = await newGroup({ store: moment.store });
       const tap = await tapFor(group);
-      const victim = await joinStewardAndOther(group, tap);
+      const victim = await joinControllerAndOther(group, tap);
       const { held } = await setOut(group, tap, moment, () => tap.hold(moment.isNow));
-      await group.until(`a steward that ${moment.what}`, () => held);
+      await group.until(`a migration controller that ${moment.what}`, () => held);
       await killAndGoOn(group, victim, moment);
       expect(await group.end()).toEqual(FLAWLESS);
     });

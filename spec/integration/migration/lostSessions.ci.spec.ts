@@ -82,15 +82,15 @@ describe('a migrating member whose session has expired', () => {
     await using cluster = await startCluster({ on: 'embedded', kafka: '3.9.1' });
     await using group = await newGroup({}, cluster);
     const tap = await tapFor(group);
-    const steward = await group.join();
+    const controller = await group.join();
     const absent = await group.join({
       zookeeperConnect: tap.connectString,
       properties: { 'zookeeper.session.timeout.ms': 6_000 },
     });
     await group.settle();
     await tap.proxy.refuse();
-    await group.settle(steward);
-    await group.switch(steward);
+    await group.settle(controller);
+    await group.switch(controller);
 
     const known = tap.records.length;
     await tap.proxy.accept();

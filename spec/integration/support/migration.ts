@@ -64,8 +64,8 @@ export async function tapFor(group: Group | MigratingGroup<EmbeddedCluster>): Pr
 }
 
 /**
- * Keeps the group in a phase, once it gets there. The first member of a group is its steward, and must use this tap. It
- * follows the phase like the others, but takes no step.
+ * Keeps the group in a phase, once it gets there. The first member of a group is its migration controller, and must use
+ * this tap. It follows the phase like the others, but takes no step.
  */
 export function holdIn(phase: MigrationPhase, { paths }: Group, tap: ZookeeperTap): Hold {
   const isReached = (): boolean =>
@@ -123,7 +123,7 @@ export function goalOf({ way }: Pick<Step, 'way'>): MigrationPhase {
  * Brings a settled group to the start of this way, calls `arm`, and gives the command. Resolves with the result of `arm`,
  * once that has settled.
  *
- * @param tap - of the steward
+ * @param tap - of the migration controller
  */
 export async function setOut<T>(
   group: Group,
@@ -136,7 +136,7 @@ export async function setOut<T>(
   if (way !== 'switch') {
     await admin.switchToCoordinator(name);
     await group.untilPhase(way === 'back' ? 'coordinator' : 'joining');
-    if (joining) await group.until('the next step of the steward', () => joining.held);
+    if (joining) await group.until('the next step of the migration controller', () => joining.held);
     await group.settle();
   }
   const armed = arm();

@@ -3,7 +3,7 @@ import { ZookeeperAdmin } from '../../support/cluster/ZookeeperAdmin';
 import type { MigratingGroup } from '../../support/group/MigratingGroup';
 import type { LocalMember } from '../../support/members/LocalMember';
 
-/** For groups with a held pause, which the steward would otherwise give up. */
+/** For groups with a held pause, which the migration controller would otherwise give up. */
 export const LONG_DRAIN = { 'rebalance.drain.timeout.ms': 120_000 };
 
 /** Orders the switch, and does the work when the group is in the phase. The group cannot complete it before the work has ended. */

@@ -347,7 +347,7 @@ export const DEFECTS: readonly Defect[] = [
     rule: 'nothing is repeated',
     edits: [
       {
-        file: 'lib/group/migration/Steward.ts',
+        file: 'lib/group/migration/MigrationController.ts',
         find: 'const held = await this.#locks.lock(await this.#partitions(visit));',
         replace: 'const held = [];',
       },

@@ -133,7 +133,7 @@ function drawAmbushes(draw: Draw, start: Start): Fault[] {
     ];
     const action = draw.one(actions);
     if (action.kind === 'kill') kills += 1;
-    const trigger = { ...drawTrigger(draw, start), hitsSteward: draw.chance(0.6) };
+    const trigger = { ...drawTrigger(draw, start), hitsController: draw.chance(0.6) };
     return { ...action, startMs, forMs: draw.number(draw.one([0.3, 1.5, 2]) * group.sessionMs), trigger };
   });
 }

@@ -12,7 +12,7 @@ const WRITES: readonly Fact['type'][] = ['commit', 'owner node', 'registration',
 /** Waits for the trigger of a fault, if it has one. Resolves with null if the signal is aborted first. */
 export async function triggered(fault: Fault, journal: Journal, signal: AbortSignal): Promise<Fault | null> {
   if (fault.trigger === undefined) return fault;
-  const { phase, afterWrites, hitsSteward = false } = fault.trigger;
+  const { phase, afterWrites, hitsController = false } = fault.trigger;
   const written = await journal.next(
     (fact) => fact.type === 'state written' && fact.phase === phase && !isCommand(fact.member),
     signal,
@@ -21,5 +21,5 @@ export async function triggered(fault: Fault, journal: Journal, signal: AbortSig
   if (afterWrites > 0)
     await journal.next(({ type }) => WRITES.includes(type) && ++count === afterWrites, signal);
   if (written?.type !== 'state written' || signal.aborted) return null;
-  return hitsSteward && 'member' in fault ? { ...fault, member: written.member } : fault;
+  return hitsController && 'member' in fault ? { ...fault, member: written.member } : fault;
 }

@@ -44,9 +44,9 @@ describe('the ZooKeeper nodes of a migration', () => {
     );
   }
 
-  it('have the expected bytes for the state, a member and the steward', async () => {
+  it('have the expected bytes for the state, a member and the migration controller', async () => {
     await nodes.announce({ store: 'kafka', problem: 'no "right"', isPermanent: true });
-    await nodes.claimSteward();
+    await nodes.claimController();
     await nodes.tell('the members');
     expect(nodes.session.id).toMatch(/^0x[1-9a-f][0-9a-f]*$/);
     expect(await below(STATE)).toEqual([

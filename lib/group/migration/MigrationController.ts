@@ -18,10 +18,10 @@ import { OwnerLocks, withRoomToGrow, type HeldPartition } from './OwnerLocks';
 import { blocked, readsThrough, type MigrationState } from './phases';
 
 /*
- * The state machine of a migration. `migrate switch` and `migrate back` set the goal. One member, called the steward,
- * moves the group through the phases towards that goal, and every member does what `ROLES` says for the current phase.
- * If no migrating member is running, `migrate back` acts as the steward itself. During the phases in brackets, the
- * group is paused: no member consumes.
+ * The state machine of a migration. `migrate switch` and `migrate back` set the goal. One member, the migration
+ * controller, moves the group through the phases towards that goal, and every member does what `ROLES` says for the
+ * current phase. If no migrating member is running, `migrate back` acts as the controller itself. During the phases in
+ * brackets, the group is paused: no member consumes.
  *
  *   switch            zookeeper → joining → [switching] → coordinator
  *   back              coordinator → [returning] → [unlocking] → zookeeper
@@ -45,15 +45,15 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  * 1. A member that consumes through ZooKeeper has an owner znode, and has read the phase after creating it. So once all
  *    partitions are locked during a pause, nobody consumes through ZooKeeper until they are unlocked.
  * 2. A member that consumes through the coordinator has joined there, and has since seen the phase `coordinator` or a
- *    mark. Only such members, and commands that act as the steward, write marks. So once the coordinator's group is empty
- *    in `returning` and the marks are erased, nobody consumes through the coordinator until the next switch.
+ *    mark. Only such members, and commands that act as the controller, write marks. So once the coordinator's group is
+ *    empty in `returning` and the marks are erased, nobody consumes through the coordinator until the next switch.
  * 3. The state's field `store` names the store with the authoritative offsets. It changes only during a pause, after all
- *    offsets were copied from that store. Copying does not modify the source, so any steward can repeat or abandon any
- *    step.
+ *    offsets were copied from that store. Copying does not modify the source, so any controller can repeat or abandon
+ *    any step.
  * 4. The locks exist from before `coordinator` until after `returning`. So the group never consumes through ZooKeeper and
  *    through the coordinator at the same time.
- * 5. A member reads the state after it has become the steward, and changes the state only if nobody else has changed it
- *    since the step began.
+ * 5. A member reads the state after it has become the controller, and changes the state only if nobody else has changed
+ *    it since the step began.
  * 6. The coordinator's group is deleted only while `store` is ZooKeeper and all partitions are locked.
  */
 
@@ -72,7 +72,7 @@ const UPKEEP_MS = 5_000;
 const MARGIN_MS = 3_000;
 const WARN_AFTER_MS = 15_000;
 
-export interface StewardOptions extends OffsetCopiesOptions {
+export interface MigrationControllerOptions extends OffsetCopiesOptions {
   readonly config: ResolvedConfig;
   readonly logger: Logger;
   /** Returns the generation that this member has joined at the coordinator, or null if there is none. */
@@ -89,8 +89,8 @@ type Outcome = Partial<MigrationState> | string | null;
  * Performs the steps of a migration. Only one member or command does so at a time: the one whose session owns the
  * `steward` znode.
  */
-export class Steward {
-  readonly #options: StewardOptions;
+export class MigrationController {
+  readonly #options: MigrationControllerOptions;
   readonly #locks: OwnerLocks;
   readonly #copies: OffsetCopies;
   #visit: Visit | null = null;
@@ -104,7 +104,7 @@ export class Steward {
   /** The last status text that was written to the `steward` znode. It says what the migration is waiting for. */
   #told = '';
 
-  constructor(options: StewardOptions) {
+  constructor(options: MigrationControllerOptions) {
     this.#options = options;
     this.#locks = new OwnerLocks(options.nodes.session, options.nodes.paths);
     this.#copies = new OffsetCopies(options);
@@ -402,8 +402,8 @@ export class Steward {
 }
 
 /**
- * What the `Steward` remembers while the migration stays in one phase with one goal. It is replaced when either
- * changes.
+ * What the `MigrationController` remembers while the migration stays in one phase with one goal. It is replaced when
+ * either changes.
  */
 interface Visit extends Pick<MigrationState, 'phase' | 'goal'> {
   readonly sinceMs: MonotonicMs;
