@@ -13,7 +13,7 @@ import type { WantedTopics } from '../shared/MemberSubscription';
 import { StreamAssignor } from '../shared/StreamAssignor';
 import { ExpectedAssignment, describeGroup } from './ExpectedAssignment';
 import { ConsumerSession, type SessionAssignment } from './ConsumerSession';
-import type { Grant } from './Grants';
+import type { PartitionAssignment } from './OwnedPartitions';
 import { ProtocolRefusal } from './sendInOrder';
 import { TopicNames } from './TopicNames';
 
@@ -43,10 +43,10 @@ export class ConsumerDriver extends CoordinatorDriver {
   /** The topics that this member sends to the coordinator as its subscription. */
   #topics: readonly string[] = [];
   /**
-   * The `Grant` that each partition had when this member started to consume it, by {@link keyOf}. A grant stands for
-   * one assignment of a partition to this member, so a different grant means that the partition was assigned anew.
+   * The assignment of each partition when this member started to consume it, by {@link keyOf}. A different object means
+   * that the partition was assigned anew.
    */
-  #claimed: ReadonlyMap<string, Grant> = new Map();
+  #claimed: ReadonlyMap<string, PartitionAssignment> = new Map();
   #expected: ExpectedAssignment | null = null;
   /**
    * The running rebalance attempt, or null if there is none. `news` wakes the attempt when something changes, and
@@ -211,8 +211,8 @@ export class ConsumerDriver extends CoordinatorDriver {
     else this.#attempt.news.wake();
   }
 
-  #hasChangedSince({ grants }: SessionAssignment): boolean {
-    return this.session.assignment?.grants !== grants || this.#wanted === null;
+  #hasChangedSince({ assigned }: SessionAssignment): boolean {
+    return this.session.assignment?.assigned !== assigned || this.#wanted === null;
   }
 
   /**
@@ -276,25 +276,25 @@ export class ConsumerDriver extends CoordinatorDriver {
    * Releases and starts partitions to match the assignment. The assignment contains only topic ids, and a partition
    * cannot start until its topic's name is known. Returns the topic ids whose names are still unknown.
    */
-  async #follow({ grants, signal }: SessionAssignment, wanted: WantedTopics): Promise<string[]> {
+  async #follow({ assigned, signal }: SessionAssignment, wanted: WantedTopics): Promise<string[]> {
     const { handover, cluster } = this.parts;
-    const { named, unnamed } = this.#names.of(grants, wanted.topics);
-    const granted = new Map(named.map(({ grant, ...at }) => [keyOf(at), grant]));
+    const { named, unnamed } = this.#names.of(assigned, wanted.topics);
+    const assignments = new Map(named.map(({ assignment, ...at }) => [keyOf(at), assignment]));
     const mine = this.#streamAssignor.assign(named, wanted);
-    const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === granted.get(keyOf(at)));
+    const staying = mine.filter((at) => this.#claimed.get(keyOf(at)) === assignments.get(keyOf(at)));
     const isUpToDate = staying.length === mine.length && handover.isReading(mine);
     if (!isUpToDate) await handover.revoke(handover.allBut(staying), { reason: 'rebalance' });
     // The revoked partitions are now stopped and committed, so the coordinator may give them to other members.
-    if (!signal.aborted) this.session.keepOnly(grants);
+    if (!signal.aborted) this.session.keepOnly(assigned);
     if (!isUpToDate) {
       // Record which partitions exist now, so that partitions added later can be recognized as new. This member also
       // made such a record when it joined, but the brokers may not have known every topic at that time.
       await this.recordOldPartitions(wanted);
-      this.#claimed = granted;
+      this.#claimed = assignments;
       const partitions = without(mine, handover.owned);
       await handover.assign({
         partitions,
-        tokens: new Map(Array.from(granted, ([key, { token }]) => [key, token])),
+        tokens: new Map(Array.from(assignments, ([key, { token }]) => [key, token])),
         store: this.store,
         cluster,
         lease: this.session.lease,
@@ -336,9 +336,9 @@ export class ConsumerDriver extends CoordinatorDriver {
       const isOver = performance.now() - sinceMs >= this.session.noticeMs;
       return isOver || [...topics].every((topic) => started.has(topic)) ? [] : null;
     }
-    const grants = this.session.assignment?.grants ?? [];
-    const granted = new Set(grants.map(({ topicId, partition }) => `${topicId}/${partition}`));
-    return target && target.filter(({ topicId, partition }) => !granted.has(`${topicId}/${partition}`));
+    const assigned = this.session.assignment?.assigned ?? [];
+    const keys = new Set(assigned.map(({ topicId, partition }) => `${topicId}/${partition}`));
+    return target && target.filter(({ topicId, partition }) => !keys.has(`${topicId}/${partition}`));
   }
 
   /**

@@ -24,7 +24,7 @@ import type { KafkaRequest } from '../../../kafka/protocol/wire';
 import type { CommittingMember } from '../../../offsets/KafkaOffsetStore';
 import { rebalanceTimeoutOf } from '../shared/rebalanceTimeout';
 import { SessionReport, whyExpired, whyRemoved } from '../shared/SessionReport';
-import { Grants, type Grant } from './Grants';
+import { OwnedPartitions, type PartitionAssignment } from './OwnedPartitions';
 import { isTemporary, ruleFor } from './reactions';
 import { ProtocolRefusal, sendInOrder } from './sendInOrder';
 import { SessionTimeout } from './SessionTimeout';
@@ -71,7 +71,7 @@ interface MemberState {
   /** The member's identity, with the member epoch as `generationId`. Each epoch gets a new object. */
   identity: GenerationIdentity;
   readonly identities: WeakSet<GenerationIdentity>;
-  readonly grants: Grants;
+  readonly partitions: OwnedPartitions;
   readonly ending: AbortController;
   /** Wakes the heartbeat loop, so that the next heartbeat is sent at once. */
   readonly wakeup: Wakeup;
@@ -104,7 +104,7 @@ type State =
 /** The partitions that the coordinator has assigned to this member. */
 export interface SessionAssignment {
   /** The assigned partitions. Each change replaces the array, so changes can be detected by identity. */
-  readonly grants: readonly Grant[];
+  readonly assigned: readonly PartitionAssignment[];
   /** Aborted when the session ends, and the member thereby loses all these partitions. */
   readonly signal: AbortSignal;
 }
@@ -162,7 +162,7 @@ export class ConsumerSession implements CommittingMember {
   /** The current assignment, or null if this member is not in the group and has to join. */
   get assignment(): SessionAssignment | null {
     const member = this.#member;
-    return member && { grants: member.grants.assigned, signal: member.ending.signal };
+    return member && { assigned: member.partitions.assigned, signal: member.ending.signal };
   }
 
   /** The time within which all members learn of a change in the group: one heartbeat interval plus a margin. */
@@ -235,8 +235,8 @@ export class ConsumerSession implements CommittingMember {
    * Tells the coordinator that the revoked partitions are released, except those in `inUse`. The released partitions
    * must already be stopped and committed.
    */
-  keepOnly(inUse: Iterable<Grant>): void {
-    if (this.#member?.grants.keepOnly(inUse) === true) this.#beatNow();
+  keepOnly(inUse: Iterable<PartitionAssignment>): void {
+    if (this.#member?.partitions.keepOnly(inUse) === true) this.#beatNow();
   }
 
   /**
@@ -310,7 +310,7 @@ export class ConsumerSession implements CommittingMember {
       name: 'member',
       identity: this.#identityWith(result.response.memberEpoch),
       identities: new WeakSet(),
-      grants: new Grants(),
+      partitions: new OwnedPartitions(),
       ending: new AbortController(),
       wakeup: new Wakeup(),
       intervalMs: result.response.heartbeatIntervalMs,
@@ -335,7 +335,7 @@ export class ConsumerSession implements CommittingMember {
       if (retries === 0) await this.#untilNextBeat(member);
       else await delay(Math.min(backoff(retries - 1, RETRY_BACKOFF), this.#pauseMs(member)), signal);
       if (this.#state !== member) return;
-      if (!member.grants.mustRelease) releasedMs ??= performance.now();
+      if (!member.partitions.mustRelease) releasedMs ??= performance.now();
       const result = await this.#heartbeat(member).catch((error: unknown) => ({ error }));
       if (this.#state !== member) return;
       retries += 1;
@@ -376,8 +376,8 @@ export class ConsumerSession implements CommittingMember {
     if (memberEpoch !== member.identity.generationId) member.identity = this.#identityWith(memberEpoch);
     member.identities.add(member.identity);
     member.intervalMs = heartbeatIntervalMs;
-    const hasChanged = assignment !== null && member.grants.accept(assignment);
-    member.settledMs = member.grants.mustRelease ? (releasedMs ?? member.settledMs) : sentAt.ms;
+    const hasChanged = assignment !== null && member.partitions.accept(assignment);
+    member.settledMs = member.partitions.mustRelease ? (releasedMs ?? member.settledMs) : sentAt.ms;
     this.#extendLease(member, sentAt);
     this.#timeout.confirmedBy(broker, heartbeatIntervalMs);
     if (this.#timeout.isDue) this.#beatNow();
@@ -442,7 +442,7 @@ export class ConsumerSession implements CommittingMember {
         this.#state = { name: 'unknown' };
         return this.#request({ memberEpoch: JOIN_EPOCH, owned: [] });
       }
-      return this.#request({ memberEpoch: member.identity.generationId, owned: member.grants.owned });
+      return this.#request({ memberEpoch: member.identity.generationId, owned: member.partitions.owned });
     };
     try {
       if (this.#timeout.isDue) {
@@ -514,7 +514,7 @@ export class ConsumerSession implements CommittingMember {
     if (member === null) return;
     const { setting, ms } = this.#timeout;
     const rebalanceMs = rebalanceTimeoutOf(this.#context.config);
-    if (member.grants.mustRelease && performance.now() >= member.settledMs + rebalanceMs)
+    if (member.partitions.mustRelease && performance.now() >= member.settledMs + rebalanceMs)
       this.#lose(
         `this member has not released its revoked partitions within max.poll.interval.ms (${rebalanceMs})`,
       );

@@ -1,10 +1,10 @@
 import type { Cluster } from '../../../cluster/Cluster';
 import type { TopicPartition } from '../../../common/types';
 import type { Context } from '../../../config/Context';
-import type { Grant } from './Grants';
+import type { PartitionAssignment } from './OwnedPartitions';
 
-export interface NamedGrants {
-  readonly named: readonly (TopicPartition & { readonly grant: Grant })[];
+export interface NamedAssignments {
+  readonly named: readonly (TopicPartition & { readonly assignment: PartitionAssignment })[];
   /** The ids of assigned topics whose names are not known yet. Topics that are about to be revoked are not included. */
   readonly unnamed: string[];
 }
@@ -28,15 +28,15 @@ export class TopicNames {
    * Resolves the topic names of the assigned partitions. An id that had a name before but no longer has one is ignored,
    * because its topic was unsubscribed or recreated.
    */
-  of(grants: readonly Grant[], topics: readonly string[]): NamedGrants {
+  of(assigned: readonly PartitionAssignment[], topics: readonly string[]): NamedAssignments {
     const names = this.#byId(topics);
-    const ids = [...new Set(grants.map(({ topicId }) => topicId))];
+    const ids = [...new Set(assigned.map(({ topicId }) => topicId))];
     const known = new Set(ids.filter((id) => names.has(id) || this.#known.has(id)));
     this.#known = known;
     return {
-      named: grants.flatMap((grant) => {
-        const topic = names.get(grant.topicId);
-        return topic === undefined ? [] : { topic, partition: grant.partition, grant };
+      named: assigned.flatMap((assignment) => {
+        const topic = names.get(assignment.topicId);
+        return topic === undefined ? [] : { topic, partition: assignment.partition, assignment };
       }),
       unnamed: ids.filter((id) => !known.has(id)),
     };

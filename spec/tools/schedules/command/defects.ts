@@ -401,7 +401,7 @@ export const DEFECTS: readonly Defect[] = [
     rule: 'joins tell what is owned',
     edits: [
       {
-        file: `${CONSUMER}/Grants.ts`,
+        file: `${CONSUMER}/OwnedPartitions.ts`,
         find: 'groupBy([...this.#held.values()],',
         replace: 'groupBy(this.assigned,',
       },
