@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { GroupSession } from '../../../lib/group/coordinator/classic/GroupSession';
+import { ClassicSession } from '../../../lib/group/coordinator/classic/ClassicSession';
 import { useCluster } from '../../support/cluster/useCluster';
 import { FLAWLESS } from '../../support/group/TestGroup';
 import { newGroup, reach, tapFor, ZOOKEEPER_PROPERTIES } from '../support/migration';
@@ -32,8 +32,8 @@ it('a member that reaches the coordinator only after the group has gone back doe
   await group.leave(first);
   const late = group.prepare();
   const joining = new Promise((resolve) => {
-    const slow = jest.spyOn(GroupSession.prototype, 'request');
-    slow.mockImplementation(function (this: GroupSession, ...request) {
+    const slow = jest.spyOn(ClassicSession.prototype, 'request');
+    slow.mockImplementation(function (this: ClassicSession, ...request) {
       slow.mockRestore();
       const response = group.back(late).then(() => this.request(...request));
       resolve(response);

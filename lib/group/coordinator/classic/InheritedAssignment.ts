@@ -4,7 +4,7 @@ import type { TopicPartition } from '../../../common/types';
 import type { Context } from '../../../config/Context';
 import { decodeAssignment, decodeSubscription } from '../../../kafka/protocol/consumerProtocol';
 import type { DescribedGroup } from '../../../kafka/protocol/describeGroups';
-import type { GroupSession } from './GroupSession';
+import type { ClassicSession } from './ClassicSession';
 import { isOfInstance } from './joinGroup';
 
 /**
@@ -19,7 +19,7 @@ export class InheritedAssignment {
    */
   subscriptionVersion: 0 | 1 = 0;
   readonly #context: Context;
-  readonly #session: GroupSession;
+  readonly #session: ClassicSession;
   readonly #metadata: MetadataCache;
   /**
    * True if the assignment that this member will inherit is outdated. Either the previous process with this
@@ -32,7 +32,7 @@ export class InheritedAssignment {
   /** The member id under which the last assignment was received. */
   #memberId = '';
 
-  constructor(context: Context, session: GroupSession, metadata: MetadataCache) {
+  constructor(context: Context, session: ClassicSession, metadata: MetadataCache) {
     this.#context = context;
     this.#session = session;
     this.#metadata = metadata;

@@ -27,7 +27,7 @@ import { SessionReport, whyExpired, whyRemoved } from '../shared/SessionReport';
 import { OwnedPartitions, type PartitionAssignment } from './OwnedPartitions';
 import { isTemporary, ruleFor } from './reactions';
 import { ProtocolRefusal, sendInOrder } from './sendInOrder';
-import { SessionTimeout } from './SessionTimeout';
+import { ConsumerSessionTimeout } from './ConsumerSessionTimeout';
 
 /**
  * The maximum length of the name inside a member id. It is limited because every heartbeat and commit includes the id.
@@ -131,7 +131,7 @@ export class ConsumerSession implements CommittingMember {
   readonly lease = new SessionLease({ over: () => this.#leaseIsOver(), clockJumped: () => this.#beatNow() });
   readonly #context: Context;
   readonly #options: ConsumerSessionOptions;
-  readonly #timeout: SessionTimeout;
+  readonly #timeout: ConsumerSessionTimeout;
   readonly #report: SessionReport;
   #state: State = { name: 'outside' };
   #memberId: string;
@@ -147,7 +147,7 @@ export class ConsumerSession implements CommittingMember {
     this.#context = context;
     this.#options = options;
     this.#memberId = newMemberId(context.config);
-    this.#timeout = new SessionTimeout(context, options.coordinator);
+    this.#timeout = new ConsumerSessionTimeout(context, options.coordinator);
     this.#report = new SessionReport(context.events);
   }
 

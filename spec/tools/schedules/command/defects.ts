@@ -21,7 +21,7 @@ const PARTITION = 'lib/stream/partition/PartitionTopicInfo.ts';
 const MANUAL = 'lib/consumption/ManualPositions.ts';
 const OWNERSHIP = 'lib/group/zookeeper/PartitionOwnership.ts';
 const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
-const SESSION = 'lib/group/coordinator/classic/GroupSession.ts';
+const SESSION = 'lib/group/coordinator/classic/ClassicSession.ts';
 const CONSUMER = 'lib/group/coordinator/consumer';
 const MIGRATING = 'lib/group/migration/MigratingMembership.ts';
 const ADDRESSES = 'lib/common/HostAddresses.ts';
@@ -413,7 +413,7 @@ export const DEFECTS: readonly Defect[] = [
     rule: 'one reader at a time',
     edits: [
       {
-        file: `${CONSUMER}/SessionTimeout.ts`,
+        file: `${CONSUMER}/ConsumerSessionTimeout.ts`,
         find: 'if (isTold(response)) this.#values.set(setting, Number(response.value));',
         replace: '',
       },

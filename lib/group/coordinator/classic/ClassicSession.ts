@@ -48,7 +48,7 @@ const HURRIED_PAUSE_MS = 60;
  */
 const CONFIRM_AFTER = 1 / 4;
 
-export interface GroupSessionOptions {
+export interface ClassicSessionOptions {
   readonly cluster: Cluster;
   /** Called when the coordinator has started a rebalance, so this member must join the next generation. */
   readonly onRebalance: () => void;
@@ -96,13 +96,13 @@ interface Generation {
 }
 
 /**
- * Manages this member's session with the coordinator: the member id, the generation, the heartbeats and the lease. The
- * lease is the period during which the member is guaranteed to still own its partitions.
+ * Manages this member's session with the coordinator of a classic group: the member id, the generation, the heartbeats
+ * and the lease. The lease is the period during which the member is guaranteed to still own its partitions.
  *
  * A generation begins with `enter`. It ends when the member leaves, is removed, or rejoins without partitions. A member
  * that rejoins with partitions stays in the old generation until the new one begins, so its lease is not interrupted.
  */
-export class GroupSession implements CommittingMember {
+export class ClassicSession implements CommittingMember {
   /**
    * The id of the last generation that this member joined, or -1 if there is none, or if the member has lost its
    * session since.
@@ -118,7 +118,7 @@ export class GroupSession implements CommittingMember {
     clockJumped: () => void this.#heartbeat(),
   });
   readonly #context: Context;
-  readonly #options: GroupSessionOptions;
+  readonly #options: ClassicSessionOptions;
   readonly #requests: MemberRequests;
   readonly #ids = new MemberIds();
   #generation: Generation | null = null;
@@ -132,7 +132,7 @@ export class GroupSession implements CommittingMember {
   readonly #report: SessionReport;
   readonly #closed = new AbortController();
 
-  constructor(context: Context, options: GroupSessionOptions) {
+  constructor(context: Context, options: ClassicSessionOptions) {
     this.#context = context;
     this.#options = options;
     this.#report = new SessionReport(context.events);

@@ -1,7 +1,7 @@
 import type { GroupCoordinator } from '../../../../lib/cluster/GroupCoordinator';
 import { Deadline } from '../../../../lib/common/Deadline';
 import { silentLogger } from '../../../../lib/common/logger';
-import { SessionTimeout } from '../../../../lib/group/coordinator/consumer/SessionTimeout';
+import { ConsumerSessionTimeout } from '../../../../lib/group/coordinator/consumer/ConsumerSessionTimeout';
 import type { DescribedConfig } from '../../../../lib/kafka/protocol/describeConfigs';
 import {
   CLUSTER_AUTHORIZATION_FAILED,
@@ -18,14 +18,16 @@ const told = (ms: number, isOfGroup = false): DescribedConfig => ({
 const denied = (errorCode: number): DescribedConfig => ({ errorCode, value: null, isOfGroup: false });
 
 /** The coordinator gives these responses in turn. */
-function timeoutWith(responses: DescribedConfig[], givenMs?: number): SessionTimeout {
+function timeoutWith(responses: DescribedConfig[], givenMs?: number): ConsumerSessionTimeout {
   const exclusively = () => Promise.resolve({ response: responses.shift(), broker: 'b' });
   const config = configOf({
     'group.membership': 'coordinator',
     'bootstrap.servers': 'b:1',
     ...(givenMs !== undefined && { 'session.timeout.ms': givenMs }),
   });
-  return new SessionTimeout({ config, logger: silentLogger }, { exclusively } as unknown as GroupCoordinator);
+  return new ConsumerSessionTimeout({ config, logger: silentLogger }, {
+    exclusively,
+  } as unknown as GroupCoordinator);
 }
 
 beforeEach(() => void jest.useFakeTimers());

@@ -43,7 +43,7 @@ type Send = (
  * relevant settings with DescribeConfigs, and uses the smallest known value. The member stops delivering when its
  * heartbeats have failed for that long. Java and librdkafka members keep delivering, even beside the next owner.
  */
-export class SessionTimeout {
+export class ConsumerSessionTimeout {
   readonly #context: Pick<Context, 'config' | 'logger'>;
   readonly #coordinator: GroupCoordinator;
   /** The known timeouts in ms, by setting name. */
