@@ -24,7 +24,7 @@ import type { Scope, StoredOffset } from './zookeeperGroup';
 const GROUPS_PER_REQUEST = 200;
 /**
  * How many times to retry a request while a newly elected coordinator is not ready yet. The last retry comes late enough
- * to get a new connection if the old one leads to the wrong broker (see `RoleDenials`).
+ * to get a new connection if the old one leads to the wrong broker (see `WrongBrokerErrors`).
  */
 const RETRIES = 5;
 const BACKOFF = { firstMs: 100, maxMs: 800 };

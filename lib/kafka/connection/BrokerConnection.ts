@@ -19,7 +19,7 @@ import {
 import type { BrokerVersionsMemory } from './BrokerVersionsMemory';
 import { ExpiringLogin } from './ExpiringLogin';
 import { logIn } from './logIn';
-import { RoleDenials } from './RoleDenials';
+import { WrongBrokerErrors } from './WrongBrokerErrors';
 import { throughAnyAddress, type Route } from './throughAnyAddress';
 
 export type { BrokerEndpoint, BrokerVersions } from './brokerVersions';
@@ -55,8 +55,8 @@ const VERSIONS_TIMEOUT_MS = 2000;
 
 /**
  * An authenticated connection to one broker, together with the request versions that the broker supports. The first
- * error closes the connection, and so does a broker that keeps denying its role. This class never retries or
- * reconnects; the caller must open a new connection.
+ * error closes the connection, and so does a broker that keeps answering NOT_LEADER or NOT_COORDINATOR. This class
+ * never retries or reconnects; the caller must open a new connection.
  */
 export class BrokerConnection {
   readonly broker: BrokerEndpoint;
@@ -66,7 +66,7 @@ export class BrokerConnection {
   /** Renews the SASL login before it expires. Null if the broker does not limit the lifetime of the login. */
   #login: ExpiringLogin | null = null;
   /** Null until the connection is established. */
-  #denials: RoleDenials | null = null;
+  #wrongBrokerErrors: WrongBrokerErrors | null = null;
   /** The number of unanswered requests, including those that `#login` has queued. */
   #unanswered = 0;
 
@@ -92,7 +92,7 @@ export class BrokerConnection {
     try {
       if (connection.versions.legacy === null) await connection.#logInIfRequired(options);
       const server = { host: broker.host, port: broker.port, address: connection.ipAddress };
-      connection.#denials = new RoleDenials(server, options.addresses);
+      connection.#wrongBrokerErrors = new WrongBrokerErrors(server, options.addresses);
       return connection;
     } catch (error) {
       connection.close();
@@ -231,12 +231,12 @@ export class BrokerConnection {
     this.#unanswered += 1;
     try {
       const response = await (this.#login ?? this.#requests).request(request, options);
-      this.#denials?.note(request.api, response);
+      this.#wrongBrokerErrors?.note(request.api, response);
       return response;
     } finally {
       this.#unanswered -= 1;
       // Wait for the other requests, because the broker may be the right one after all.
-      if (this.#unanswered === 0 && this.#denials?.arePersistent === true) this.close();
+      if (this.#unanswered === 0 && this.#wrongBrokerErrors?.arePersistent === true) this.close();
     }
   }
 

@@ -722,7 +722,7 @@ export const DEFECTS: readonly Defect[] = [
     searchFrom: 4,
     rule: 'settles',
     edits: [
-      { file: 'lib/kafka/connection/RoleDenials.ts', find: 'this.#arePersistent = true;', replace: '' },
+      { file: 'lib/kafka/connection/WrongBrokerErrors.ts', find: 'this.#arePersistent = true;', replace: '' },
     ],
   },
   {

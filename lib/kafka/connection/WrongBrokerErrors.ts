@@ -14,7 +14,10 @@ import { LIST_OFFSETS } from '../protocol/listOffsets';
 import { OFFSET_FOR_LEADER_EPOCH } from '../protocol/offsetForLeaderEpoch';
 import type { Api } from '../protocol/wire';
 
-/** How long a broker may deny a role. The news of an election usually reaches all brokers much sooner. */
+/**
+ * How long a broker may answer that it is not the leader or coordinator. The news of an election usually reaches all
+ * brokers much sooner.
+ */
 const PATIENCE_MS = 1_000;
 /**
  * If reconnecting to a leader does not help, the patience doubles up to this limit. It does not grow for a coordinator,
@@ -46,18 +49,19 @@ interface Answer {
 }
 
 /**
- * Notices that a connection may lead to the wrong broker, as happens when brokers exchange their IP addresses.
+ * Tracks repeated NOT_LEADER and NOT_COORDINATOR errors, to notice that a connection may lead to the wrong broker, as
+ * happens when brokers exchange their IP addresses.
  *
- * A broker does not tell a client its id, so the only sign is that it denies being the leader or coordinator. One denial
- * means little, because every election causes some. But callers look the role up again after each, so if denials for
- * the same partition or group go on, fresh metadata contradicts the broker.
+ * A broker does not tell a client its id, so these errors are the only sign. One of them means little, because every
+ * election causes some. But callers look the role up again after each, so if errors for the same partition or group go
+ * on, fresh metadata contradicts the broker.
  */
-export class RoleDenials {
+export class WrongBrokerErrors {
   readonly #server: Server;
   readonly #addresses: HostAddresses;
   readonly #doubtAtStart: Doubt | undefined;
   /**
-   * When the denials began, by API and partition or group. The API matters because a follower serves fetches, but not
+   * When the errors began, by API and partition or group. The API matters because a follower serves fetches, but not
    * offset look-ups.
    */
   readonly #sinceMs = new Map<string, MonotonicMs>();
@@ -81,14 +85,14 @@ export class RoleDenials {
     this.note(api, response.partitions);
     const { errorCode, group, topic, partition } = response;
     const isForLeader = FOR_LEADERS.has(api.key);
-    const isDenial = isForLeader ? NOT_LEADER.has(errorCode) : errorCode === NOT_COORDINATOR;
-    if (!isDenial && this.#sinceMs.size === 0) return;
+    const isWrongBroker = isForLeader ? NOT_LEADER.has(errorCode) : errorCode === NOT_COORDINATOR;
+    if (!isWrongBroker && this.#sinceMs.size === 0) return;
     const role = `${api.key}/${group ?? topic}/${partition}`;
-    if (isDenial) this.#denied(role, isForLeader);
+    if (isWrongBroker) this.#noteError(role, isForLeader);
     else this.#sinceMs.delete(role);
   }
 
-  #denied(role: string, isForLeader: boolean): void {
+  #noteError(role: string, isForLeader: boolean): void {
     const nowMs = performance.now();
     const sinceMs = this.#sinceMs.get(role) ?? nowMs;
     this.#sinceMs.set(role, sinceMs);

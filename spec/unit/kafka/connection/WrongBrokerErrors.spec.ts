@@ -1,5 +1,5 @@
 import { HostAddresses } from '../../../../lib/common/HostAddresses';
-import { RoleDenials } from '../../../../lib/kafka/connection/RoleDenials';
+import { WrongBrokerErrors } from '../../../../lib/kafka/connection/WrongBrokerErrors';
 import * as codes from '../../../../lib/kafka/protocol/errorCodes';
 import { FETCH } from '../../../../lib/kafka/protocol/fetch';
 import { LIST_OFFSETS } from '../../../../lib/kafka/protocol/listOffsets';
@@ -18,15 +18,15 @@ beforeEach(() => {
 });
 afterEach(() => jest.restoreAllMocks());
 
-const connect = (): RoleDenials => new RoleDenials(SERVER, addresses);
+const connect = (): WrongBrokerErrors => new WrongBrokerErrors(SERVER, addresses);
 const answer = (errorCode: number, partition = 0): object[] => [{ topic: 't', partition, errorCode }];
-const DENIAL = answer(codes.NOT_LEADER_OR_FOLLOWER);
+const NOT_LEADER = answer(codes.NOT_LEADER_OR_FOLLOWER);
 
 /** How long the same response can be repeated before the connection is given up. */
-function patienceMs(api: Api, response: unknown, denials = connect()): number {
+function patienceMs(api: Api, response: unknown, errors = connect()): number {
   for (const startMs = nowMs; nowMs < startMs + 10_000; nowMs += 100) {
-    denials.note(api, response);
-    if (denials.arePersistent) return nowMs - startMs;
+    errors.note(api, response);
+    if (errors.arePersistent) return nowMs - startMs;
   }
   return Infinity;
 }
@@ -46,35 +46,37 @@ it.each([
 });
 
 it('errors from earlier leader elections do not count toward the time until a reconnect', () => {
-  const denials = connect();
-  for (const response of [DENIAL, answer(codes.NOT_LEADER_OR_FOLLOWER, 1), answer(codes.NONE)]) {
-    denials.note(FETCH, response);
+  const errors = connect();
+  for (const response of [NOT_LEADER, answer(codes.NOT_LEADER_OR_FOLLOWER, 1), answer(codes.NONE)]) {
+    errors.note(FETCH, response);
     nowMs += 5_000;
   }
-  expect(patienceMs(FETCH, DENIAL, denials)).toBe(1_000);
+  expect(patienceMs(FETCH, NOT_LEADER, errors)).toBe(1_000);
 });
 
 it('a successful fetch from a follower does not reset the timer for its ListOffsets errors', () => {
-  const denials = connect();
-  denials.note(LIST_OFFSETS, DENIAL);
+  const errors = connect();
+  errors.note(LIST_OFFSETS, NOT_LEADER);
   nowMs += 600;
-  denials.note(FETCH, answer(codes.NONE));
-  expect(patienceMs(LIST_OFFSETS, DENIAL, denials)).toBe(400);
+  errors.note(FETCH, answer(codes.NONE));
+  expect(patienceMs(LIST_OFFSETS, NOT_LEADER, errors)).toBe(400);
 });
 
 it('the time until a reconnect grows while the broker keeps denying that it is the leader', () => {
-  expect([1, 2, 3, 4].map(() => patienceMs(FETCH, DENIAL))).toEqual([1_000, 2_000, 4_000, 4_000]);
+  expect([1, 2, 3, 4].map(() => patienceMs(FETCH, NOT_LEADER))).toEqual([1_000, 2_000, 4_000, 4_000]);
   expect(patienceMs(OFFSET_FETCH, { errorCode: codes.NOT_COORDINATOR })).toBe(1_000);
   nowMs += 30_000;
-  expect([1, 2].map(() => patienceMs(FETCH, DENIAL))).toEqual([1_000, 2_000]);
+  expect([1, 2].map(() => patienceMs(FETCH, NOT_LEADER))).toEqual([1_000, 2_000]);
 });
 
 it('once one connection is given up, older ones to that broker are given up at their first leader error', () => {
   const older = connect();
-  const elsewhere = new RoleDenials({ ...SERVER, port: 9093 }, addresses);
-  patienceMs(FETCH, DENIAL);
+  const elsewhere = new WrongBrokerErrors({ ...SERVER, port: 9093 }, addresses);
+  patienceMs(FETCH, NOT_LEADER);
   const newer = connect();
-  expect([older, elsewhere, newer].map((one) => patienceMs(FETCH, DENIAL, one))).toEqual([0, 1_000, 2_000]);
+  expect([older, elsewhere, newer].map((one) => patienceMs(FETCH, NOT_LEADER, one))).toEqual([
+    0, 1_000, 2_000,
+  ]);
 });
 
 it("after persistent leader errors at one address, the host's other addresses are tried first", async () => {
@@ -82,6 +84,6 @@ it("after persistent leader errors at one address, the host's other addresses ar
   resolver.add(SERVER.host, [SERVER.address, '127.0.0.3']);
   const { signal } = new AbortController();
   await addresses.of(SERVER, signal);
-  patienceMs(FETCH, DENIAL);
+  patienceMs(FETCH, NOT_LEADER);
   expect(await addresses.of(SERVER, signal)).toMatchObject([{ address: '127.0.0.3' }, SERVER]);
 });
