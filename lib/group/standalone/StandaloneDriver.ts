@@ -67,7 +67,7 @@ export class StandaloneDriver implements Driver {
   }
 
   async rebalance(): Promise<AttemptResult> {
-    const { handover, runs, cluster, consumerId, subscription, oldPartitions } = this.#parts;
+    const { handover, runs, cluster, consumerId, subscription, preexistingPartitions } = this.#parts;
     await this.#access.connect();
     const { signal } = (this.#clusterEnds = new AbortController());
     const streams = streamsOf(consumerId, subscription.current);
@@ -88,7 +88,7 @@ export class StandaloneDriver implements Driver {
     );
     const store = this.#unstored ?? this.#access.offsets;
     const partlyRead = new Set(subscription.selected?.map(({ topic }) => topic));
-    await oldPartitions.checkCommits(store, runs.context.signal, partlyRead);
+    await preexistingPartitions.checkCommits(store, runs.context.signal, partlyRead);
     const hasStarted = await handover.assign({
       partitions,
       tokens: new Map(partitions.map((at) => [keyOf(at), ENDLESS_OWNERSHIP])),

@@ -5,7 +5,7 @@ import { namesOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
 import { GroupSubscriptions, isInternalTopic } from '../GroupSubscriptions';
-import type { OldPartitions } from '../OldPartitions';
+import type { PreexistingPartitions } from '../PreexistingPartitions';
 import type { OwnSubscription } from '../OwnSubscription';
 import { warnOfAbsentTopics, warnOfEmptyFilter } from '../subscription';
 
@@ -13,7 +13,7 @@ export interface WantedPartitionsOptions {
   readonly consumerId: string;
   readonly subscription: OwnSubscription;
   readonly cluster: Cluster;
-  readonly oldPartitions: OldPartitions;
+  readonly preexistingPartitions: PreexistingPartitions;
 }
 
 /** Finds the existing partitions that a connector without a group wants to read. */
@@ -46,7 +46,7 @@ export class WantedPartitions {
     const byTopic = listed && groupBy(listed, ({ topic }) => topic);
     const named = current.pattern === 'static' ? current.subscription : byTopic;
     const topics = named === null ? await this.#filtered() : [...named.keys()];
-    await this.#options.oldPartitions.record({ topics, named: named?.keys() ?? [] }, signal);
+    await this.#options.preexistingPartitions.record({ topics, named: named?.keys() ?? [] }, signal);
     const found = await this.#options.cluster.partitionsOf(topics.toSorted(), signal);
     const absentTopics: string[] = [];
     const absentPartitions: TopicPartition[] = [];

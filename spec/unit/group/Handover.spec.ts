@@ -114,7 +114,7 @@ describe('a partition that seemed newly added, but is found to be old by a later
     await using member = new MemberUnderTest(clusterOf([broker]), {
       settings: { 'auto.offset.reset': 'largest' },
     });
-    member.oldPartitions.evidenceFor = () => ({
+    member.preexistingPartitions.evidenceFor = () => ({
       isAdded: true,
       hasCommitted: true,
       provesOld: () => Promise.resolve(true),

@@ -1,8 +1,8 @@
-import type { PartitionCounts } from '../../OldPartitions';
+import type { PartitionCounts } from '../../PreexistingPartitions';
 
 /**
  * Tells the group leader how many partitions each topic had when the group began to consume it, as far as one member
- * knows. The member sends this report when it joins. See `OldPartitions`.
+ * knows. The member sends this report when it joins. See `PreexistingPartitions`.
  */
 export interface PartitionReport {
   readonly known: PartitionCounts;

@@ -236,14 +236,14 @@ export class ConsumerDriver extends CoordinatorDriver {
     // Connect to the offset store before joining. After the join, the committed offsets of the assigned partitions can
     // then be read without first waiting for a connection.
     this.store.prepare();
-    if (this.parts.oldPartitions.isUnrecorded) {
+    if (this.parts.preexistingPartitions.isUnrecorded) {
       // A broker that is still starting reports that the cluster has no topics. If we recorded that, existing topics
       // would later look newly created. So send a request to the coordinator: by the time it responds, the topics are
       // loaded. Then list the topics again if the list was empty.
       await this.#describe();
       if (this.parts.cluster.metadata.topics.length === 0) wanted = await (this.#wanted = this.#evaluate());
     }
-    await this.recordOldPartitions(wanted);
+    await this.recordPreexistingPartitions(wanted);
     await this.session.join(wanted.topics);
     this.#topics = wanted.topics;
     this.#expected = null;
@@ -254,7 +254,7 @@ export class ConsumerDriver extends CoordinatorDriver {
   async #subscribe(wanted: WantedTopics): Promise<void> {
     const before = new Set(this.#topics);
     if (wanted.topics.join() === this.#topics.join()) return;
-    await this.recordOldPartitions(wanted);
+    await this.recordPreexistingPartitions(wanted);
     this.#topics = wanted.topics;
     this.session.subscribe(wanted.topics);
     this.#expectPartitionsOf(wanted.topics.filter((topic) => !before.has(topic)));
@@ -289,7 +289,7 @@ export class ConsumerDriver extends CoordinatorDriver {
     if (!isUpToDate) {
       // Record which partitions exist now, so that partitions added later can be recognized as new. This member also
       // made such a record when it joined, but the brokers may not have known every topic at that time.
-      await this.recordOldPartitions(wanted);
+      await this.recordPreexistingPartitions(wanted);
       this.#claimed = assignments;
       const partitions = without(mine, handover.owned);
       await handover.assign({

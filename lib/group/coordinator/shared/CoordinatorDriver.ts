@@ -75,10 +75,10 @@ export abstract class CoordinatorDriver implements Driver {
    * The second step is skipped while a migration keeps this member from consuming, because the up-to-date offsets may
    * then be in ZooKeeper.
    */
-  protected async recordOldPartitions(wanted: WantedTopics): Promise<void> {
-    const { oldPartitions, handover } = this.parts;
-    await oldPartitions.record(wanted, this.context.signal);
-    if (handover.mayClaim) await oldPartitions.checkCommits(this.store, this.context.signal);
+  protected async recordPreexistingPartitions(wanted: WantedTopics): Promise<void> {
+    const { preexistingPartitions, handover } = this.parts;
+    await preexistingPartitions.record(wanted, this.context.signal);
+    if (handover.mayClaim) await preexistingPartitions.checkCommits(this.store, this.context.signal);
   }
 
   abstract topicRecreated(topic: string): void;

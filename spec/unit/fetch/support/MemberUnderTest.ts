@@ -10,7 +10,7 @@ import type { OwnershipToken } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
 import { ManualPositions } from '../../../../lib/consumption/ManualPositions';
 import { Handover, type NewClaim } from '../../../../lib/group/Handover';
-import { OldPartitions } from '../../../../lib/group/OldPartitions';
+import { PreexistingPartitions } from '../../../../lib/group/PreexistingPartitions';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
 import { RebalanceRuns } from '../../../../lib/group/RebalanceRuns';
 import { builtInCodecs } from '../../../../lib/kafka/compression/codecs';
@@ -37,7 +37,7 @@ export class MemberUnderTest implements AsyncDisposable {
   readonly consumption: Consumption;
   readonly positions: ManualPositions;
   readonly runs: RebalanceRuns;
-  readonly oldPartitions: OldPartitions;
+  readonly preexistingPartitions: PreexistingPartitions;
   readonly handover: Handover;
   readonly streams: readonly MessageStream<Buffer, Buffer>[];
   readonly store: MemoryOffsetStore;
@@ -84,12 +84,12 @@ export class MemberUnderTest implements AsyncDisposable {
       hasPartitions: () => false,
       pauseFor: (ms) => Promise.resolve(ms),
     });
-    this.oldPartitions = new OldPartitions(config, cluster);
+    this.preexistingPartitions = new PreexistingPartitions(config, cluster);
     this.handover = new Handover(this.runs, {
       consumption: this.consumption,
       callbacks,
       consumerId: 'g_a',
-      oldPartitions: this.oldPartitions,
+      preexistingPartitions: this.preexistingPartitions,
     });
     const timeSlicer = new TimeSlicer();
     this.streams = Array.from({ length: threads }, (_, thread) => {

@@ -3,7 +3,7 @@ import {
   encodeReport,
 } from '../../../../../lib/group/coordinator/classic/partitionReportFormat';
 import { PartitionReports } from '../../../../../lib/group/coordinator/classic/PartitionReports';
-import { OldPartitions } from '../../../../../lib/group/OldPartitions';
+import { PreexistingPartitions } from '../../../../../lib/group/PreexistingPartitions';
 import type { OffsetStore } from '../../../../../lib/offsets/OffsetStore';
 import { clusterOf, contextOf } from '../../../fetch/support/parts';
 
@@ -32,7 +32,11 @@ async function correctionsOf(
     close: () => undefined,
   };
   const context = contextOf();
-  const leader = new PartitionReports(context, new OldPartitions(context.config, clusterOf([])), store);
+  const leader = new PartitionReports(
+    context,
+    new PreexistingPartitions(context.config, clusterOf([])),
+    store,
+  );
   const corrections = await leader.corrections(new Map(Object.entries(reports)), EXISTING);
   return Object.fromEntries(
     Array.from(corrections, ([id, bytes]) => [id, Object.fromEntries(decodeReport(bytes)?.known ?? [])]),

@@ -1,6 +1,6 @@
 import { encodeReport } from '../../../lib/group/coordinator/classic/partitionReportFormat';
 import { PartitionReports } from '../../../lib/group/coordinator/classic/PartitionReports';
-import { OldPartitions } from '../../../lib/group/OldPartitions';
+import { PreexistingPartitions } from '../../../lib/group/PreexistingPartitions';
 import { clusterOf, configOf, contextOf } from '../fetch/support/parts';
 import { MemoryOffsetStore } from '../offsets/support/MemoryOffsetStore';
 
@@ -15,7 +15,7 @@ async function start(partlyRead?: ReadonlySet<string>) {
   const lookUp = jest.spyOn(cluster, 'lookUpOffsets').mockReturnValue(new Promise(() => undefined));
   const store = new MemoryOffsetStore();
   store.stored.set('t/0', 5);
-  const old = new OldPartitions(context.config, cluster);
+  const old = new PreexistingPartitions(context.config, cluster);
   await old.record({ topics: ['t'], named: ['t'] }, context.signal);
   await Promise.all([
     old.checkCommits(store, context.signal, partlyRead),
@@ -58,16 +58,16 @@ describe('partitions whose leaders have not responded', () => {
   });
 });
 
-it('OldPartitions looks up no log offsets for a partly read topic, but detects its commits', async () => {
+it('PreexistingPartitions looks up no log offsets for a partly read topic, but detects its commits', async () => {
   const { old, lookUp } = await start(new Set(['t']));
   expect(old.evidenceFor({ topic: 't', partition: 1 })).toEqual({ isAdded: false, hasCommitted: true });
   expect(lookUp).not.toHaveBeenCalled();
 });
 
-it('with auto.offset.reset=none, only coordinator and migrating members need OldPartitions', () => {
+it('with auto.offset.reset=none, only coordinator and migrating members need PreexistingPartitions', () => {
   const needing = (['zookeeper', 'none', 'coordinator', 'migrating'] as const).filter((membership) => {
     const config = { ...configOf({ 'auto.offset.reset': 'none' }), 'group.membership': membership };
-    return new OldPartitions(config, clusterOf([])).isNeeded;
+    return new PreexistingPartitions(config, clusterOf([])).isNeeded;
   });
   expect(needing).toEqual(['coordinator', 'migrating']);
 });

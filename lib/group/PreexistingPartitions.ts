@@ -37,7 +37,7 @@ const MAX_LOOK_UP_MS = 5_000;
  * other members show that the group began earlier, when a topic had fewer partitions. One instance lasts for the life
  * of the connector, across sessions, drivers and migration phases.
  */
-export class OldPartitions {
+export class PreexistingPartitions {
   /**
    * True if this member must record each topic's partition count at startup, to recognise partitions that are added
    * later. The counts are needed if `auto.offset.reset` could skip the first messages of an added partition. They are
