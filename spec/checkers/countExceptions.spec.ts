@@ -75,7 +75,7 @@ describe('the count of an exception', () => {
     const times = { sentMs: 600, arrivedMs: 600, atMs: 601 };
     const request = { member: 'C', partition, offset: 3, isAbandoned: false, isTrial: true };
     const trial: Entry = { type: 'commit', store: 'kafka', outcome: 'stored', ...times, ...request };
-    expect(neededIn([...afterKill(2), trial, survey(1000)])).toEqual({ trialOfMigrationMark: 1 });
+    expect(neededIn([...afterKill(2), trial, survey(1000)])).toEqual({ trialOfPhaseMetadata: 1 });
   });
 
   it('does not change what the checker reports afterwards', () => {

@@ -2,7 +2,7 @@ import type { BrokerPool } from '../../cluster/BrokerPool';
 import { ConnectorError } from '../../common/errors';
 import { excerpt } from '../../common/excerpt';
 import type { CoordinatedMember } from '../../group/migration/KafkaGroup';
-import { consumerIdIn } from '../../group/migration/marks';
+import { consumerIdIn } from '../../group/migration/migrationMetadata';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import {
   CONSUMER_GROUP_DESCRIBE,

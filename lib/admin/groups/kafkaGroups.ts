@@ -5,7 +5,7 @@ import { groupBy, slicesOf } from '../../common/groupBy';
 import { inParallel } from '../../common/inParallel';
 import { orError, orThrow } from '../../common/orError';
 import { isElection } from '../../group/attemptFailures';
-import { markedPhase } from '../../group/migration/marks';
+import { phaseInMetadata } from '../../group/migration/migrationMetadata';
 import type { BrokerEndpoint } from '../../kafka/connection/brokerVersions';
 import { NONE, UNKNOWN_TOPIC_OR_PARTITION } from '../../kafka/protocol/errorCodes';
 import {
@@ -38,7 +38,7 @@ export interface GroupInKafka extends CoordinatedMembers {
    * The migration phase that members have recorded in the metadata of their committed offsets, or null if there is
    * none.
    */
-  readonly mark: ReturnType<typeof markedPhase>;
+  readonly mark: ReturnType<typeof phaseInMetadata>;
 }
 
 export interface KafkaScope extends Scope {
@@ -168,5 +168,5 @@ async function readOffsets(
       isOutdated: false,
     };
   });
-  return { offsets, mark: markedPhase(stored) };
+  return { offsets, mark: phaseInMetadata(stored) };
 }

@@ -25,7 +25,7 @@ import { allOffsetsRequest, OFFSET_FETCH, type StoredPartition } from '../../kaf
 import type { KafkaRequest } from '../../kafka/protocol/wire';
 import { OFFSETS_PER_COMMIT } from '../../offsets/KafkaOffsetStore';
 import { isRemoval, reactionTo } from '../coordinator/classic/reactions';
-import { consumerIdIn } from './marks';
+import { consumerIdIn } from './migrationMetadata';
 import { blocked } from './phases';
 
 /**

@@ -39,14 +39,15 @@ import { blocked, readsThrough, type MigrationState } from './phases';
  * The way back needs `restoring` only on Kafka 2.1 and later. The authoritative offsets are in ZooKeeper during `joining`,
  * `leaving`, `switching` and `restoring`, and in Kafka during `preparing`, `coordinator` and `returning` (see 3).
  *
- * The invariants below use two terms. A lock is a persistent owner znode (see `OwnerLocks`). A mark is a metadata string,
- * committed with an offset, that shows that the group has moved to the coordinator (see `MARKS`).
+ * The invariants below use two terms. A lock is a persistent owner znode (see `OwnerLocks`). Phase metadata is a
+ * string, committed with an offset, that shows that the group has moved to the coordinator (see `PHASE_METADATA`).
  *
  * 1. A member that consumes through ZooKeeper has an owner znode, and has read the phase after creating it. So once all
  *    partitions are locked during a pause, nobody consumes through ZooKeeper until they are unlocked.
- * 2. A member that consumes through the coordinator has joined there, and has since seen the phase `coordinator` or a
- *    mark. Only such members, and commands that act as the controller, write marks. So once the coordinator's group is
- *    empty in `returning` and the marks are erased, nobody consumes through the coordinator until the next switch.
+ * 2. A member that consumes through the coordinator has joined there, and has since seen the phase `coordinator` or
+ *    phase metadata. Only such members, and commands that act as the controller, write that metadata. So once the
+ *    coordinator's group is empty in `returning` and the metadata is erased, nobody consumes through the coordinator
+ *    until the next switch.
  * 3. The state's field `store` names the store with the authoritative offsets. It changes only during a pause, after all
  *    offsets were copied from that store. Copying does not modify the source, so any controller can repeat or abandon
  *    any step.
@@ -142,14 +143,14 @@ export class MigrationController {
         if ((await this.#assertNoStrangers())?.length !== 0)
           return "the members of an earlier attempt to leave the coordinator's group";
         if (store !== 'zookeeper') return this.#pause('preparing');
-        await this.#copies.tryMark(await this.#partitions(visit));
+        await this.#copies.tryMetadata(await this.#partitions(visit));
         return { phase: 'joining' };
 
       case 'preparing': {
         if (goal === 'zookeeper') return { phase: 'unlocking' };
         const held = await this.#lock(visit);
         if (held.length > 0) return this.#waitForOwners(state, visit, held);
-        await this.#copies.tryMark(await this.#partitions(visit));
+        await this.#copies.tryMetadata(await this.#partitions(visit));
         await this.#copies.homeToZookeeper(home, await this.#partitions(visit));
         return { phase: 'unlocking', store: 'zookeeper' };
       }

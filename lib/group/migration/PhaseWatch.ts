@@ -13,7 +13,7 @@ import { asRebalanceError, isElection, kindOfFailure } from '../attemptFailures'
 import type { GroupMembershipOptions } from '../GroupMembership';
 import { clusterOf } from './groupCluster';
 import type { KafkaGroup } from './KafkaGroup';
-import { markedPhase } from './marks';
+import { phaseInMetadata } from './migrationMetadata';
 import { MigrationNodes } from './MigrationNodes';
 import { readsThrough, ROLES, type Store } from './phases';
 import { phaseWithoutState } from './phaseWithoutState';
@@ -75,7 +75,7 @@ export class PhaseWatch {
 
   /** Starts tracking the phase, until the context's signal is aborted or the migration is finished. */
   start(): void {
-    this.#running = Promise.all([this.#followState(), this.#followMarks()]);
+    this.#running = Promise.all([this.#followState(), this.#followPhaseMetadata()]);
   }
 
   /** Makes the watch read the phase again now, because it may have changed. */
@@ -92,7 +92,7 @@ export class PhaseWatch {
   async assertMoved({ orIsMoving = false } = {}): Promise<void> {
     if (this.phase === 'finished') return;
     const state = await this.nodes?.readLatest().catch(() => null);
-    const phase = state?.phase ?? markedPhase(await this.#options.kafka.offsets());
+    const phase = state?.phase ?? phaseInMetadata(await this.#options.kafka.offsets());
     const role = phase === null ? undefined : ROLES[phase].coordinator;
     if (role === 'reads' || (orIsMoving && role === 'waits')) return;
     // The cached phase may say that the group consumes through the coordinator, although Kafka's offsets no longer show
@@ -219,14 +219,14 @@ export class PhaseWatch {
    * member that has lost its ZooKeeper connection can thus still follow its group to the coordinator. Once the group
    * has moved, this also lets a member start without ZooKeeper.
    */
-  async #followMarks(): Promise<void> {
+  async #followPhaseMetadata(): Promise<void> {
     const { logger, signal } = this.#context;
     const isNeeded = (): boolean => this.nodes === null && readsThrough(this.phase) !== 'coordinator';
     while (!this.#isOver()) {
       await delay(MARKS_INTERVAL_MS, signal);
       if (this.#isOver() || !isNeeded()) continue;
       try {
-        const phase = markedPhase(await this.#options.kafka.offsets());
+        const phase = phaseInMetadata(await this.#options.kafka.offsets());
         if (phase !== null && isNeeded()) this.#enter(phase);
       } catch (error) {
         logger.debug('the offsets in Kafka could not be read', { error });

@@ -11,7 +11,7 @@ import {
   FAILED,
   IN_KAFKA,
   LEFT_AND_REPEATED,
-  MARKED,
+  WITH_PHASE,
   MIGRATING,
   node,
   NOT_SWITCHED,
@@ -33,12 +33,15 @@ import {
 } from './support';
 
 const MARKER: Entry = { atMs: 12_500, type: 'gap', kind: 'marker', partition, offset: 4, size: 1 };
-/** B releases the partition for a return that is called off, marks it, and starts it again with its old assignment. */
+/**
+ * B releases the partition for a return that is called off, commits its phase metadata, and starts it again with its
+ * old assignment.
+ */
 const RESUMED: Lines = {
   ...SWITCHED,
   turn: [...phase(1200, 'returning', ['B']), ...phase(1250, 'coordinator', ['B'])],
-  away: [commit(1260, 'B', 3, MARKED), event(1300, 'B', 'released')],
-  markAgain: commit(1350, 'B', 3, MARKED),
+  away: [commit(1260, 'B', 3, WITH_PHASE), event(1300, 'B', 'released')],
+  phaseAgain: commit(1350, 'B', 3, WITH_PHASE),
   back: { ...assigned(1400, 'B', 3), side: 'coordinator' },
 };
 /** A calls `commitOffsets()` during the second message, in the instant in which it loses the partition. */
@@ -58,7 +61,7 @@ const commitAtLoss = (form: CommitForm, order: 'before' | 'after'): Lines => {
 export const WRONG = {
   'only owners commit': {
     'a copy in a phase that has none': [{ ...SWITCHED, copy: commit(980, 'A', 2, IN_KAFKA) }, MIGRATING],
-    'a mark without an assignment': [{ ...SWITCHED, assignment: [] }, MIGRATING],
+    'phase metadata without an assignment': [{ ...SWITCHED, assignment: [] }, MIGRATING],
     'a commit after the release': [{ lastCommit: commit(950, 'A', 2) }],
     'a commit after the deletion of the owner node': [{ deleted: node(915, 'A', 'deleted') }],
     'a commit long after the schedule has deleted the owner node': [
@@ -119,11 +122,11 @@ export const ALLOWED: Cases = {
   'a renewal at the release of a claim that has not started': [
     { renewal: [commit(950, 'C', 2), event(960, 'C', 'released')] },
   ],
-  'a switch, with its copies and marks': [SWITCHED, MIGRATING],
+  'a switch, with its copies and phase metadata': [SWITCHED, MIGRATING],
 };
 
 export const NARROW: Narrow = {
-  'a mark between a release and a new start without a rebalance, if a return was called off': [
+  'phase metadata between a release and a new start without a rebalance, if a return was called off': [
     'only owners commit',
     [{ ...RESUMED, turn: phase(1200, 'returning', ['B']) }, MIGRATING],
     [RESUMED],

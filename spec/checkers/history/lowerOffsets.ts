@@ -14,7 +14,7 @@ import {
   fault,
   IN_KAFKA,
   MANUAL,
-  MARKED,
+  WITH_PHASE,
   MIGRATING,
   node,
   partition,
@@ -96,13 +96,13 @@ const RENEWED_AFTER_SEEK: Lines = {
   finalCommit: [],
 };
 
-/** Long after B has left, C gets the partition, and commits its mark without an offset. */
-const MARK_OF_LATECOMER: Lines = {
+/** Long after B has left, C gets the partition, and commits phase metadata without an offset. */
+const PHASE_OF_LATECOMER: Lines = {
   ...SWITCHED,
   latecomer: [
     ...phase(89_000, 'coordinator', ['C']),
     assignment(89_900, 'C', [partition]),
-    commit(90_000, 'C', -1, MARKED),
+    commit(90_000, 'C', -1, WITH_PHASE),
   ],
 };
 /** The topic is recreated before the group's first commit, with a/0 as a new partition. B finds no offset for it. */
@@ -143,9 +143,9 @@ export const ALLOWED: Cases = {
 };
 
 export const NARROW: Narrow = {
-  'a mark without an offset, if the stored one has expired before': [
+  'phase metadata without an offset, if the stored one has expired before': [
     'offsets never go back',
-    [{ ...MARK_OF_LATECOMER, ...expired(95_000) }, MIGRATING],
+    [{ ...PHASE_OF_LATECOMER, ...expired(95_000) }, MIGRATING],
     [expired(80_000)],
   ],
   'a second start in a topic that was recreated, if the group had not committed for the old one': [

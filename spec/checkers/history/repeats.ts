@@ -214,10 +214,10 @@ export const ALLOWED: Cases = {
     COORDINATED,
   ],
   'a repeat after an offset of a recreated topic that equals an old one': [EQUAL_OFFSETS],
-  'a repeat after an equal offset of a recreated topic that the next owner has marked': [
+  'a repeat after an equal offset of a recreated topic that the next owner has given phase metadata': [
     {
       ...EQUAL_OFFSETS,
-      mark: [assignment(3180, 'A', [partition]), commit(3190, 'A', 2, { isMarked: true })],
+      phaseCommit: [assignment(3180, 'A', [partition]), commit(3190, 'A', 2, { hasPhase: true })],
     },
   ],
   'a repeat after a refused generation in a group that was converted back': [

@@ -57,7 +57,7 @@ const stateWritten = (atMs: number, name: MigrationPhase, calledOff: string | nu
   goal: 'coordinator',
   calledOff,
 });
-/** C follows the marks back to the coordinator, so the migration controller cancels the return. */
+/** C follows the phase metadata back to the coordinator, so the migration controller cancels the return. */
 const RETURN_CANCELLED: Lines = {
   ...SWITCHED,
   states: [

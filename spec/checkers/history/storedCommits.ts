@@ -17,7 +17,7 @@ import {
   leftAt,
   LOST,
   MANUAL,
-  MARKED,
+  WITH_PHASE,
   MIGRATING,
   MIXED,
   partition,
@@ -125,7 +125,7 @@ export const ALLOWED: Cases = {
   "a commit of a stored offset after a migration's backup of an older one": [
     {
       ...SWITCHED,
-      newer: commit(4000, 'B', 3, MARKED),
+      newer: commit(4000, 'B', 3, WITH_PHASE),
       refresh: commit(5000, 'B', 2),
       call: commitCall(6000, 3).map((one) => ({ ...one, member: 'B' })),
     },

@@ -288,18 +288,18 @@ export const LATE_JOIN: Lines = {
   stall: fault(-20, 800, { kind: 'slow', member: 'C', target: 'brokers', delayMs: 1000 }),
   join: { ...join(810, 'C', [], true), sentMs: -15 },
 };
-export const MARKED = { ...IN_KAFKA, isMarked: true };
+export const WITH_PHASE = { ...IN_KAFKA, hasPhase: true };
 /** The partition goes from A in ZooKeeper to B at the coordinator. A is the migration controller. */
 export const SWITCHED: Lines = {
   command: command(300, 400, 'switch'),
   phases: [...phase(-10, 'zookeeper'), ...phase(890, 'switching'), ...phase(960, 'coordinator')],
   assignment: assignment(800, 'B', [partition]),
   copy: commit(940, 'A', 2, IN_KAFKA),
-  mark: commit(970, 'B', 2, MARKED),
+  phaseCommit: commit(970, 'B', 2, WITH_PHASE),
   assignedB: { ...assigned(1000, 'B'), side: 'coordinator' },
   refresh: commit(5000, 'A', 2),
   survey: surveyIn('coordinator'),
-  finalCommit: commit(20_010, 'B', 4, MARKED),
+  finalCommit: commit(20_010, 'B', 4, WITH_PHASE),
 };
 export const call = (
   atMs: number,

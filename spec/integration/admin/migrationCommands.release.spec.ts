@@ -94,7 +94,7 @@ describe('status', () => {
     expect(await waiting).toMatchObject({ ok: true, members: [{ consumerId: 'g_member0' }] });
   });
 
-  it('reads the marks while ZooKeeper is away, and does not guess without them', async () => {
+  it('reads the phase metadata while ZooKeeper is away, and does not guess without it', async () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     const atBrokers = `-b ${group.bootstrapServers} -G g`;
@@ -376,13 +376,13 @@ describe('finish', () => {
     expect(member.messages.map(({ offset }) => offset)).toEqual([5, 5]);
   });
 
-  it('leaves its mark at once, and coordinator members keep it, so that a migrating one can start again', async () => {
+  it('writes its phase metadata at once, and coordinator members keep it, so that a migrating one can start again', async () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     const member = await group.joinAndSwitch();
     await group.admin.finishMigration('g');
     await group.until(
-      'the new marks',
+      'the new phase metadata',
       () => group.inKafka.join() === '5 migration:finished,5 migration:finished',
     );
     await group.leave(member);
@@ -413,7 +413,7 @@ describe('finish', () => {
     expect(group.nodes).toEqual([]);
   });
 
-  it('warns if strangers have replaced all marks', async () => {
+  it('warns if strangers have replaced all phase metadata', async () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());

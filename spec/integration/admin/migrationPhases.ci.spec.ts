@@ -145,7 +145,7 @@ describe('after the switch', () => {
     expect((await group.run('verify')).stdout).toContain(`deleteall ${group.owner(0)}\n`);
   });
 
-  it('keeps the marks in a reset, also without ZooKeeper', async () => {
+  it('keeps the phase metadata in a reset, also without ZooKeeper', async () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());

@@ -243,7 +243,7 @@ describe('a deploy that is rolled back after finish', () => {
     },
   );
 
-  it.concurrent('warns even if other members have erased the marks', async () => {
+  it.concurrent('warns even if other members have erased the phase metadata', async () => {
     await using cluster = await startCluster();
     await using group = await CommandedGroup.on(cluster);
     await group.leave(await group.joinAndSwitch());
@@ -288,16 +288,19 @@ describe('a deploy that is rolled back after finish', () => {
 });
 
 describe('an old member that has run after finish', () => {
-  it.concurrent.each(['kafka', 'both'] as const)('keeps the marks with its offsets in %s', async (store) => {
-    await using cluster = await startCluster();
-    await using group = await finishedGroup(cluster, STORES[store]);
-    group.produce(1);
-    const old = await group.join({ properties: OLD });
-    await old.untilReceived(2);
-    await group.leave(old);
-    expect(await group.run('migrate finish')).toMatchObject({ code: 0 });
-    expect([group.inKafka, group.nodes]).toEqual([Array(2).fill('6 migration:finished'), []]);
-  });
+  it.concurrent.each(['kafka', 'both'] as const)(
+    'keeps the phase metadata with its offsets in %s',
+    async (store) => {
+      await using cluster = await startCluster();
+      await using group = await finishedGroup(cluster, STORES[store]);
+      group.produce(1);
+      const old = await group.join({ properties: OLD });
+      await old.untilReceived(2);
+      await group.leave(old);
+      expect(await group.run('migrate finish')).toMatchObject({ code: 0 });
+      expect([group.inKafka, group.nodes]).toEqual([Array(2).fill('6 migration:finished'), []]);
+    },
+  );
 
   it.concurrent('does not keep migrating members from starting, if it has read nothing new', async () => {
     await using cluster = await startCluster();
@@ -332,7 +335,7 @@ describe('an old member that has run after finish', () => {
 });
 
 it.concurrent.each(['zookeeper', 'kafka'] as const)(
-  'a switch is called off if the brokers have no room for the mark (offsets in %s)',
+  'a switch is called off if the brokers have no room for the phase metadata (offsets in %s)',
   async (store) => {
     await using cluster = await startCluster({
       brokerProperties: { 'offset.metadata.max.bytes': '20' },

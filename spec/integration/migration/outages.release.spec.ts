@@ -104,7 +104,7 @@ describe('groups in the middle of a migration', () => {
     await delay(OUTAGE_MS);
 
     expect(problemsOf(sceneIn('switching', scenes))).toContain('MIGRATION_STALLED');
-    // The marks in Kafka let a group that has not gone back yet read on.
+    // The phase metadata in Kafka lets a group that has not gone back yet read on.
     for (const moved of ['coordinator', 'returning'].map((phase) => sceneIn(phase, scenes))) {
       await moved.group.untilPhase('coordinator');
       await moved.group.settle();

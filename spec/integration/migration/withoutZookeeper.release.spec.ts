@@ -90,17 +90,20 @@ onEachRelease(() => {
       },
     );
 
-    it.concurrent('a member refuses to start once other members have replaced all marks', async () => {
-      await using group = await newGroup({ partitions: 2 });
-      const first = await group.join();
-      await moveTo('coordinator', group);
-      await group.leave(first);
-      const second = await group.join({ properties: { 'group.membership': 'coordinator' } });
-      await group.settle();
-      await second.connector.commitOffsets();
-      await expectRefusal(group);
-      expect(await group.end()).toEqual(FLAWLESS);
-    });
+    it.concurrent(
+      'a member refuses to start once other members have replaced all phase metadata',
+      async () => {
+        await using group = await newGroup({ partitions: 2 });
+        const first = await group.join();
+        await moveTo('coordinator', group);
+        await group.leave(first);
+        const second = await group.join({ properties: { 'group.membership': 'coordinator' } });
+        await group.settle();
+        await second.connector.commitOffsets();
+        await expectRefusal(group);
+        expect(await group.end()).toEqual(FLAWLESS);
+      },
+    );
   });
 
   it.concurrent('a member that starts after finish leaves nothing in ZooKeeper', async () => {

@@ -75,7 +75,7 @@ describe.each(SERVERS)('on $kind servers of $kafka', (servers) => {
       const other = await CLIENTS[clientId](group);
       await group.settle();
       await group.leave(ours);
-      // From here on, ZooKeeper's copy falls behind, and the commits carry no marks.
+      // From here on, ZooKeeper's copy falls behind, and the commits carry no phase metadata.
       await group.settle();
       await expectNoWayBack(group, clientId);
       await group.leave(other);

@@ -8,9 +8,9 @@ import {
   disappearedNode,
   lostOwnershipOf,
   lowerCommitWaitedForSeek,
-  markAfterCancelledReturn,
-  markBeforeStart,
-  markFollowsExpiry,
+  phaseAfterCancelledReturn,
+  phaseBeforeStart,
+  phaseFollowsExpiry,
   mayBeDelayedCommit,
   mayNotKnowOfLoss,
   mayRepeatAfterRelease,
@@ -48,9 +48,9 @@ export function* onlyOwnersCommit(history: History, partition: PartitionHistory)
   for (const commit of partition.commits) {
     const owner = lastOwnership(partition.ownerships, commit.member, commit.sentMs);
     const why = whyNotOwner(history, partition, commit, owner);
-    if (why === null || migrationCopiesOffset(history, commit) || markBeforeStart(history, commit, owner))
+    if (why === null || migrationCopiesOffset(history, commit) || phaseBeforeStart(history, commit, owner))
       continue;
-    if (markAfterCancelledReturn(history, partition, commit)) continue;
+    if (phaseAfterCancelledReturn(history, partition, commit)) continue;
     yield violation('only owners commit', commit, why);
   }
 }
@@ -125,7 +125,7 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
       (one, at) => at < index && one.store === commit.store && !commitsOverlap(history, one, commit),
     );
     if (before === undefined || before.offset <= commit.offset) continue;
-    if (offsetWasDeletedWithTopic(history, before, commit) || markFollowsExpiry(history, before, commit))
+    if (offsetWasDeletedWithTopic(history, before, commit) || phaseFollowsExpiry(history, before, commit))
       continue;
     // `commit` is not to blame if a delayed commit had already lowered the offset after `before`. In a migration, the
     // delayed commit may be in either store, because the lowered offset gets copied to the other store.

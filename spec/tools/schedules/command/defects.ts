@@ -362,12 +362,12 @@ export const DEFECTS: readonly Defect[] = [
     ],
   },
   {
-    name: 'marks not erased',
+    name: 'phase metadata not erased',
     searchFrom: 145,
     rule: 'nothing is repeated',
     edits: [
-      { file: COPIES, find: 'row.isMarked || row.kafka === null', replace: 'row.kafka === null' },
-      { file: COPIES, find: ' || markedPhase([...stored.values()]) !== null', replace: '' },
+      { file: COPIES, find: 'row.hasPhase || row.kafka === null', replace: 'row.kafka === null' },
+      { file: COPIES, find: ' || phaseInMetadata([...stored.values()]) !== null', replace: '' },
     ],
   },
   {

@@ -1,4 +1,4 @@
-import { TRIAL_MARK } from '../../../../lib/group/migration/marks';
+import { TRIAL_METADATA } from '../../../../lib/group/migration/migrationMetadata';
 import type { PartitionsOfTopic } from '../../../../lib/kafka/protocol/consumerGroupHeartbeat';
 import { errorCodeOf, type KafkaErrorName } from '../../../../lib/testing/kafka/protocol/errorCodes';
 import { HANDLERS } from '../../../../lib/testing/kafka/requests/handlers';
@@ -120,9 +120,9 @@ export const kafkaProtocol: Protocol = {
           offset: committedOffset,
           ...journey,
           outcome,
-          ...(committedMetadata === TRIAL_MARK
+          ...(committedMetadata === TRIAL_METADATA
             ? { isTrial: true }
-            : Boolean(committedMetadata) && { isMarked: true }),
+            : Boolean(committedMetadata) && { hasPhase: true }),
         };
       }),
     );

@@ -1,6 +1,11 @@
 // Members of other releases read these bytes, so they must not change.
 import { decodeReport, encodeReport } from '../../../../lib/group/coordinator/classic/partitionReportFormat';
-import { consumerIdIn, markedPhase, MARKS, withConsumerId } from '../../../../lib/group/migration/marks';
+import {
+  consumerIdIn,
+  phaseInMetadata,
+  PHASE_METADATA,
+  withConsumerId,
+} from '../../../../lib/group/migration/migrationMetadata';
 import { MigrationNodes } from '../../../../lib/group/migration/MigrationNodes';
 import { OwnerLocks } from '../../../../lib/group/migration/OwnerLocks';
 import { encodeSubscription } from '../../../../lib/kafka/protocol/consumerProtocol';
@@ -127,9 +132,9 @@ describe('the ZooKeeper nodes of a migration', () => {
   });
 });
 
-describe('the migration marks in offset metadata', () => {
-  it('have the expected text', () => {
-    expect(MARKS).toEqual({ coordinator: 'migration:coordinator', finished: 'migration:finished' });
+describe('the phase metadata of offsets', () => {
+  it('has the expected text', () => {
+    expect(PHASE_METADATA).toEqual({ coordinator: 'migration:coordinator', finished: 'migration:finished' });
   });
 
   it.each([
@@ -137,7 +142,7 @@ describe('the migration marks in offset metadata', () => {
     [['migration:coordinator', 'migration:finished'], 'finished'],
     [['', 'coordinator', 'migration:later'], null],
   ])('%j show the phase %s', (texts, phase) => {
-    expect(markedPhase(texts.map((metadata) => ({ metadata })))).toBe(phase);
+    expect(phaseInMetadata(texts.map((metadata) => ({ metadata })))).toBe(phase);
   });
 });
 

@@ -19,19 +19,19 @@ import { disappearedNode } from './readers';
 /**
  * Allows the commits that a migration itself makes, although the sender does not own the partition and no application
  * has asked for them. A migration copies offsets between ZooKeeper and Kafka, backs them up in ZooKeeper, and erases
- * the migration marks (offset metadata that names the migration's phase). `isCopy` in partitionHistories.ts recognises
+ * the phase metadata. `isCopy` in partitionHistories.ts recognises
  * these commits by the migration phase.
  */
 export const migrationCopiesOffset = exception((_history, { isCopy }: Commit) => isCopy);
 
 /**
- * Allows a migrating member to commit a migration mark (offset metadata) before the history shows the member as the
+ * Allows a migrating member to commit phase metadata before the history shows the member as the
  * partition's owner. The coordinator must have just assigned the partition to that member.
  * Limit of the measurement: the history records a new owner only when that member starts to read the partition.
  */
-export const markBeforeStart = exception((history, commit: Commit, last: Ownership | undefined) => {
-  const { member, partition, sentMs, isMarked = false } = commit;
-  if (!isMarked) return false;
+export const phaseBeforeStart = exception((history, commit: Commit, last: Ownership | undefined) => {
+  const { member, partition, sentMs, hasPhase = false } = commit;
+  if (!hasPhase) return false;
   const assignment = history.of(member, 'assignment').findLast((one) => one.atMs < sentMs);
   if (assignment?.partitions.includes(partition) !== true) return false;
   return (
@@ -41,14 +41,14 @@ export const markBeforeStart = exception((history, commit: Commit, last: Ownersh
 });
 
 /**
- * Allows the same mark if a return to ZooKeeper was called off while the member was releasing the partition for it. The
- * member has then not left the coordinator, and starts the partition again with the assignment that it still has.
+ * Allows the same commit if a return to ZooKeeper was called off while the member was releasing the partition for it.
+ * The member has then not left the coordinator, and starts the partition again with the assignment that it still has.
  * Limit of the measurement: the history records a new owner only when that member starts to read the partition.
  */
-export const markAfterCancelledReturn = exception(
-  (history, { ownerships }: PartitionHistory, { member, sentMs, isMarked = false }: Commit) => {
+export const phaseAfterCancelledReturn = exception(
+  (history, { ownerships }: PartitionHistory, { member, sentMs, hasPhase = false }: Commit) => {
     const last = lastOwnership(ownerships, member, sentMs);
-    if (!isMarked || last?.end !== 'released') return false;
+    if (!hasPhase || last?.end !== 'released') return false;
     const next = ownerships[ownerships.indexOf(last) + 1];
     if (next?.member !== member || next.side !== 'coordinator') return false;
     const phases = history.of(member, 'phase').filter(({ atMs }) => atMs >= last.fromMs && atMs <= sentMs);
@@ -62,11 +62,11 @@ export const markAfterCancelledReturn = exception(
 
 /**
  * Hides two test commits from all rules. Just before a migration switches to the coordinator, a member tests whether
- * the brokers accept offset metadata: it commits a stored offset again with a trial mark as metadata, and then once
- * more without the mark. Neither commit changes the offset.
+ * the brokers accept offset metadata: it commits a stored offset again with trial metadata, and then once
+ * more without it. Neither commit changes the offset.
  * See `offset.metadata.max.bytes` in docs/reference/migrating.md#if-something-goes-wrong.
  */
-export const trialOfMigrationMark = exception((history, commit: EntryOf<'commit'>) => {
+export const trialOfPhaseMetadata = exception((history, commit: EntryOf<'commit'>) => {
   const { member, partition, store, offset, sentMs, isTrial = false } = commit;
   if (isTrial || store !== 'kafka' || history.rules.membership !== 'migrating') return isTrial;
   const trial = history
@@ -170,7 +170,8 @@ export const commitsOverlap = exception(
 /**
  * After a topic was recreated, allows the stored offset to go back to -1 ("no offset"). The previous commit must have
  * stored either 0 or a position in the old topic. Kafka deletes the offsets together with the topic, and a migrating
- * member then commits -1 to store its migration mark. A migration may also copy the -1 while the topic is still deleted.
+ * member then commits -1 to store its phase metadata. A migration may also copy the -1 while the topic is still
+ * deleted.
  */
 export const offsetWasDeletedWithTopic = exception(
   (history, before: Commit, { member, partition, sentMs, isCopy }: Commit) => {

@@ -9,13 +9,13 @@ import { disappearedNode, isOverlookedByConversion, mayNotKnowOfLoss, WATCH_DELA
  * accepts that the stored offset goes back, and that the next owner repeats messages or misses a seek.
  */
 export function mayBeDelayedCommit(history: History, partition: PartitionHistory, commit: Commit): boolean {
-  const { store, isCopy, isMarked = false, sentMs, atMs } = commit;
+  const { store, isCopy, hasPhase = false, sentMs, atMs } = commit;
   if (store !== 'kafka')
     return abandonedCommitWithoutGroup(history, commit) || commitCrossesNextOwner(history, partition, commit);
   if (isCopy) return abandonedCommitOfNonMember(history, commit) || mayNotKnowOfLoss(history, commit, atMs);
   if (commitAfterOwnerNodeDisappeared(history, commit) || isOverlookedByConversion(history, commit, sentMs))
     return true;
-  if (history.rules.membership === 'coordinator' || isMarked)
+  if (history.rules.membership === 'coordinator' || hasPhase)
     return abandonedCommitOfCurrentOwner(history, partition, commit);
   // The sender has not joined the coordinator's group, so the coordinator cannot check who owns the partition.
   return (
@@ -32,7 +32,7 @@ export function mayBeDelayedCommit(history: History, partition: PartitionHistory
  */
 export const commitAfterOwnerNodeDisappeared = exception(
   (history, commit: Commit) =>
-    commit.isMarked !== true && disappearedNode(history, commit, commit.atMs) !== undefined,
+    commit.hasPhase !== true && disappearedNode(history, commit, commit.atMs) !== undefined,
 );
 
 /**

@@ -92,12 +92,12 @@ function lastDelivery(
 }
 
 /**
- * Allows a migrating member to commit its mark with -1 ("no offset") after the stored offset has expired. It does that
- * before it starts the partition, so `offsetsHaveExpired` does not apply yet.
+ * Allows a migrating member to commit its phase metadata with -1 ("no offset") after the stored offset has expired. It
+ * does that before it starts the partition, so `offsetsHaveExpired` does not apply yet.
  */
-export const markFollowsExpiry = exception(
-  (history, before: Commit, { partition, offset, isMarked = false, sentMs }: Commit) =>
-    isMarked &&
+export const phaseFollowsExpiry = exception(
+  (history, before: Commit, { partition, offset, hasPhase = false, sentMs }: Commit) =>
+    hasPhase &&
     offset < 0 &&
     history
       .all('offset expired')

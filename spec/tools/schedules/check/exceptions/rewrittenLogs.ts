@@ -259,9 +259,9 @@ export const newOffsetEqualsOldCommit = exception((_history, { partition, rewrit
     // from the old topic.
     const previous = partition.ownerships.findLast((one) => one.member === member && one.fromMs < fromMs);
     const sinceMs = Math.max(previous?.toMs ?? 0, rewrite.atMs);
-    const onlyMarks = (one: Commit): boolean =>
-      one.member === member && one.isMarked === true && one.sentMs > sinceMs;
-    const before = stored.filter((one) => one.atMs < fromMs && !onlyMarks(one));
+    const onlyStoresPhase = (one: Commit): boolean =>
+      one.member === member && one.hasPhase === true && one.sentMs > sinceMs;
+    const before = stored.filter((one) => one.atMs < fromMs && !onlyStoresPhase(one));
     const own = before.findLast((one) => one.member === member);
     const last = before.at(-1);
     return own !== undefined && own.atMs < rewrite.atMs && last !== own && last?.offset === own.offset;

@@ -220,11 +220,11 @@ export const renewalRepeatsOffset = exception(
 
 /**
  * Without automatic commits, allows a migrating member to commit -1 although the application has not asked for it. A
- * migration records a mark in the metadata of each partition's offset. If a partition has no offset, the member commits
- * the mark with -1, which all clients read as "no offset".
+ * migration records its phase in the metadata of each partition's offset. If a partition has no offset, the member
+ * commits that metadata with -1, which all clients read as "no offset".
  */
-export const markWithoutOffset = exception(
-  (_history, { offset, isMarked = false }: Commit) => isMarked && offset < 0,
+export const phaseWithoutOffset = exception(
+  (_history, { offset, hasPhase = false }: Commit) => hasPhase && offset < 0,
 );
 
 /**

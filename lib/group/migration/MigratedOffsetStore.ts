@@ -15,9 +15,9 @@ import type { MigrationNodes } from './MigrationNodes';
 import { missingOffsets } from './missingOffsets';
 import { currentOffsetsIn } from './OffsetCopies';
 
-export interface MarkedOffsetsOptions {
+export interface MigratedOffsetStoreOptions {
   /**
-   * The Kafka offset store. It commits each offset with a migration mark, a metadata string that shows that the group
+   * The Kafka offset store. It commits each offset with phase metadata, which shows that the group
    * has moved.
    */
   readonly kafka: OffsetStore;
@@ -30,25 +30,25 @@ export interface MarkedOffsetsOptions {
  * The offset store of a migrating member that consumes through the coordinator. If Kafka has deleted an offset, the
  * store uses the copy in ZooKeeper instead, provided that ZooKeeper is connected.
  *
- * Before a partition starts, the store commits its offset once with a migration mark. This is a metadata string that
- * shows that the group has moved to the coordinator. The extra commit is needed because the application itself may
- * never commit. A partition without an offset gets its mark with offset -1, which clients read as none.
+ * Before a partition starts, the store commits its offset once with phase metadata, which shows that the group has
+ * moved to the coordinator. The extra commit is needed because the application itself may never commit. A partition
+ * without an offset gets the metadata with offset -1, which clients read as none.
  */
-export class MarkedOffsets implements OffsetStore {
+export class MigratedOffsetStore implements OffsetStore {
   readonly forgets = true;
-  readonly #options: MarkedOffsetsOptions;
+  readonly #options: MigratedOffsetStoreOptions;
   /**
-   * The partitions for which this store has already committed the migration mark in the offset metadata, by
+   * The partitions for which this store has already committed the phase metadata, by
    * {@link keyOf}.
    */
-  readonly #marked = new Set<string>();
+  readonly #withPhase = new Set<string>();
 
-  constructor(options: MarkedOffsetsOptions) {
+  constructor(options: MigratedOffsetStoreOptions) {
     this.#options = options;
   }
 
   /**
-   * Reads the offsets, and commits them again with the migration mark in their metadata. Because this method writes,
+   * Reads the offsets, and commits them again with the phase metadata. Because this method writes,
    * call it only for partitions that this member owns and has not started yet.
    */
   async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
@@ -60,15 +60,15 @@ export class MarkedOffsets implements OffsetStore {
       for (const [key, copy] of await currentOffsetsIn(nodes, cluster).read(missing, signal))
         if (isPosition(copy) || copy instanceof NotKnownYet) positions.set(key, copy);
 
-    const unmarked = partitions.flatMap(({ topic, partition }) => {
+    const withoutPhase = partitions.flatMap(({ topic, partition }) => {
       const key = keyOf({ topic, partition });
       const stored = positions.get(key);
-      if (this.#marked.has(key) || ConnectorError.is(stored)) return [];
+      if (this.#withPhase.has(key) || ConnectorError.is(stored)) return [];
       return { nextOffset: NO_OFFSET, ...stored, topic, partition };
     });
-    // Tolerate errors here, because the partition's next regular commit also has the migration mark in its metadata.
-    const errors = await kafka.write(unmarked, { retryOnFailure: false });
-    for (const key of unmarked.map(keyOf)) if (!errors.has(key)) this.#marked.add(key);
+    // Tolerate errors here, because the partition's next regular commit also has the phase metadata.
+    const errors = await kafka.write(withoutPhase, { retryOnFailure: false });
+    for (const key of withoutPhase.map(keyOf)) if (!errors.has(key)) this.#withPhase.add(key);
     return positions;
   }
 
