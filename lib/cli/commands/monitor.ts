@@ -7,7 +7,7 @@ import { errorCode, errorText } from '../../common/errorText';
 import { excerpt } from '../../common/excerpt';
 import { EXIT, type Command, type Invocation } from '../Command';
 import { loadAssets } from '../monitor/assets';
-import { Board } from '../monitor/Board';
+import { MonitorState } from '../monitor/MonitorState';
 import { ErrorNotes } from '../monitor/ErrorNotes';
 import { AccessCheck, isLoopback } from '../monitor/AccessCheck';
 import { MonitorServer } from '../monitor/MonitorServer';
@@ -67,9 +67,9 @@ export const monitor: Command = {
     const address = await addressOf(host);
     const accessCheck = await accessCheckOf(host, address, invocation);
     const rounds = admin({ onProgress: () => undefined }).watchCluster(pauseMs, filter, intervals);
-    const board = new Board({ cluster: clusterOf(settings, filter), intervalMs: pauseMs });
+    const state = new MonitorState({ cluster: clusterOf(settings, filter), intervalMs: pauseMs });
     const server = new MonitorServer({
-      board,
+      state,
       accessCheck,
       assets: await loadAssets(),
       logger: terminal.logger,

@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 
-import type { Board } from './Board';
+import type { MonitorState } from './MonitorState';
 import { STATUS_INTERVAL_MS, type Events } from './views';
 
 const MAX_STREAMS = 200;
@@ -28,14 +28,14 @@ interface Stream {
  * only the latest update.
  */
 export class EventStreams {
-  readonly #board: Board;
+  readonly #state: MonitorState;
   readonly #streams = new Set<Stream>();
   /** A cache of encoded events with the latest data, keyed by group name. The key null is for the list of groups. */
   readonly #encoded = new Map<string | null, Buffer>();
   readonly #pulse = setInterval(() => this.#sendAll(), STATUS_INTERVAL_MS);
 
-  constructor(board: Board) {
-    this.#board = board;
+  constructor(state: MonitorState) {
+    this.#state = state;
   }
 
   get isFull(): boolean {
@@ -75,7 +75,7 @@ export class EventStreams {
 
   #send(stream: Stream): void {
     if (stream.deadline !== null || !this.#streams.has(stream)) return;
-    const status = encode('status', this.#board.status());
+    const status = encode('status', this.#state.status());
     const view = stream.isBehind ? this.#viewOf(stream.group) : null;
     stream.isBehind = false;
     const deadline = setTimeout(() => this.#drop(stream), STUCK_MS);
@@ -91,7 +91,7 @@ export class EventStreams {
   #viewOf(group: string | null): Buffer | null {
     const known = this.#encoded.get(group);
     if (known !== undefined) return known;
-    const view = group === null ? this.#board.groupsView() : this.#board.groupView(group);
+    const view = group === null ? this.#state.groupsView() : this.#state.groupView(group);
     if (view === null) return null;
     const event = encode(group === null ? 'groups' : 'group', view);
     // Do not cache the event for a group that does not exist. Clients could otherwise grow the cache without limit by

@@ -8,7 +8,7 @@ import { ConnectorError } from '../../common/errors';
 import { errorText } from '../../common/errorText';
 import type { Logger } from '../../common/logger';
 import { ApiResponses, plainReply, type Reply } from './ApiResponses';
-import type { Board } from './Board';
+import type { MonitorState } from './MonitorState';
 import { EventStreams } from './EventStreams';
 import type { AccessCheck } from './AccessCheck';
 import { EVENTS_PATH, GROUP_PARAMETER } from './views';
@@ -43,7 +43,7 @@ const HEADERS = {
 };
 
 interface Parts {
-  readonly board: Board;
+  readonly state: MonitorState;
   readonly accessCheck: AccessCheck;
   /** The static files of the web page, keyed by URL path. */
   readonly assets: ReadonlyMap<string, Pick<Reply, 'type' | 'body'>>;
@@ -65,7 +65,7 @@ export class MonitorServer {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#streams = new EventStreams(parts.board);
+    this.#streams = new EventStreams(parts.state);
     this.#server = createServer(
       { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS },
       (request, response) => {
@@ -88,7 +88,7 @@ export class MonitorServer {
   }
 
   publish(result: Survey | ConnectorError): void {
-    this.#parts.board.update(result);
+    this.#parts.state.update(result);
     this.#streams.publish(!ConnectorError.is(result));
     this.#api = new ApiResponses(result);
     for (const respond of this.#waiting) respond(this.#api);

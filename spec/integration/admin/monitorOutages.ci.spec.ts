@@ -4,7 +4,7 @@ import { withCluster } from '../../../lib/admin/cluster/ClusterAccess';
 import { LagHistory } from '../../../lib/admin/LagHistory';
 import { setUpAdmin } from '../../../lib/admin/setUpAdmin';
 import { surveyGroups } from '../../../lib/admin/survey';
-import { Board } from '../../../lib/cli/monitor/Board';
+import { MonitorState } from '../../../lib/cli/monitor/MonitorState';
 import { metricsOf } from '../../../lib/cli/monitor/metrics';
 import type { GroupRow } from '../../../lib/cli/monitor/views';
 import type { EmbeddedCluster } from '../../../lib/testing';
@@ -85,19 +85,19 @@ async function startGroup(group: string, { member, offsets, moves = [] }: Plan):
 /** The monitor without its timer and its HTTP server, so that a stall takes no real time. */
 class PolledMonitor {
   readonly #history = new LagHistory();
-  readonly #board = new Board({ cluster: '', intervalMs: 5_000 });
+  readonly #state = new MonitorState({ cluster: '', intervalMs: 5_000 });
   #metrics = '';
 
   async poll(atMs: number, timeoutMs: number = LONG_TIMEOUT.timeoutMs): Promise<void> {
     const setup = setUpAdmin(addresses(), { timeoutMs, logger: null });
     const read = await withCluster(setup, (access) => surveyGroups(access, {}, this.#history));
     const survey = this.#history.ofAll(read, atMs);
-    this.#board.update(survey);
+    this.#state.update(survey);
     this.#metrics = metricsOf(survey);
   }
 
   page(group: Group): GroupRow | undefined {
-    return this.#board.groupsView()?.groups.find((row) => row.group === group);
+    return this.#state.groupsView()?.groups.find((row) => row.group === group);
   }
 
   /** Like the page, this gives null for what has no series. */

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 import { LagHistory } from '../../../../lib/admin/LagHistory';
-import { Board } from '../../../../lib/cli/monitor/Board';
+import { MonitorState } from '../../../../lib/cli/monitor/MonitorState';
 import { report, row, survey } from '../../../support/madeUpSurvey';
 
 const INTERVAL_MS = 5_000;
@@ -26,7 +26,7 @@ afterEach(() => jest.useRealTimers());
 
 it('keeps the history within its limit, and forgets groups that are gone', async () => {
   const history = new LagHistory();
-  const board = new Board({ cluster: 'zk:2181', intervalMs: INTERVAL_MS });
+  const state = new MonitorState({ cluster: 'zk:2181', intervalMs: INTERVAL_MS });
   /** Every partition gets a new offset and a new owner. */
   const round = (prefix: string, turn: number): void => {
     const reports = Array.from({ length: GROUPS }, (_, n) => {
@@ -43,7 +43,7 @@ it('keeps the history within its limit, and forgets groups that are gone', async
       return report({ group, lag: 140, partitions });
     });
     jest.advanceTimersByTime(INTERVAL_MS);
-    board.update(history.ofAll(survey(reports), performance.now()));
+    state.update(history.ofAll(survey(reports), performance.now()));
   };
   const beforeMb = await usedMb();
   for (let turn = 0; turn < 10; turn += 1) round(`passing-${turn}`, turn);
@@ -52,5 +52,5 @@ it('keeps the history within its limit, and forgets groups that are gone', async
   expect((await usedMb()) - beforeMb).toBeLessThan(LIMIT_MB);
   // Also keeps both histories alive during the measurement.
   round('lasting', 30);
-  expect(board.groupsView()?.groups).toHaveLength(GROUPS);
+  expect(state.groupsView()?.groups).toHaveLength(GROUPS);
 });

@@ -12,7 +12,7 @@ const CHART_POINTS = 360;
 const SPARKLINE_POINTS = 60;
 
 /** The state behind the monitor's web page: the most recently read data of each group, and its history. */
-export class Board {
+export class MonitorState {
   readonly #setup: Pick<Status, 'cluster' | 'intervalMs'>;
   readonly #groups = new Map<string, TrackedGroup>();
   /**
