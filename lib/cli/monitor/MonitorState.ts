@@ -4,7 +4,7 @@ import type { Survey } from '../../admin/survey';
 import type { MonotonicMs } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';
 import { withOptionNames } from '../optionSettings';
-import { spanAt } from './Curve';
+import { spanAt } from './LagSeries';
 import { axisOf, shownErrors, TrackedGroup, type Round } from './TrackedGroup';
 import { byUrgency, type Events, type GroupsView, type Status } from './views';
 

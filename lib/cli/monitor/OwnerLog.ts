@@ -1,7 +1,7 @@
 import type { GroupDescription } from '../../admin/types';
 import { groupBy } from '../../common/groupBy';
 import { keyOf, without } from '../../common/partitionNames';
-import { HISTORY_MS } from './Curve';
+import { HISTORY_MS } from './LagSeries';
 import type { Move, OwnerChange } from './views';
 
 /**

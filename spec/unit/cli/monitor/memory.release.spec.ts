@@ -47,7 +47,7 @@ it('keeps the history within its limit, and forgets groups that are gone', async
   };
   const beforeMb = await usedMb();
   for (let turn = 0; turn < 10; turn += 1) round(`passing-${turn}`, turn);
-  // Enough to fill the trend's two minutes and the logs of owners. Curves have their size from the start.
+  // Enough to fill the trend's two minutes and the logs of owners. Lag series have their size from the start.
   for (let turn = 0; turn < 30; turn += 1) round('lasting', turn);
   expect((await usedMb()) - beforeMb).toBeLessThan(LIMIT_MB);
   // Also keeps both histories alive during the measurement.

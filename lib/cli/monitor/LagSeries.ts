@@ -1,5 +1,7 @@
 import type { TimeAxis } from './views';
 
+/* The lag over time, as the monitor stores it for its charts. */
+
 export const HISTORY_MS = 3_600_000;
 
 /** The time range that a lag chart covers, divided into equal steps with one point each. */
@@ -25,8 +27,8 @@ export function spanAt(nowMs: number, ageMs: number, capacity: number, intervalM
   return { endMs: nowMs, stepMs, capacity, length, first: steps - length };
 }
 
-/** A fixed-size lag history. Each point is the largest lag seen in its time step, or NaN if the lag was unknown. */
-export class Curve {
+/** A time series of fixed size. Each point is the largest lag seen in its time step, or NaN if the lag was unknown. */
+export class LagSeries {
   readonly #lags: Float32Array;
   #span: Span;
   /** True if the lag was known the last time that the monitor tried to read it. */
@@ -37,7 +39,7 @@ export class Curve {
     this.#lags = new Float32Array(span.capacity).fill(Number.NaN);
   }
 
-  /** The points of the curve, oldest first. */
+  /** The points of the series, oldest first. */
   get lags(): number[] {
     return Array.from(this.#lags.subarray(0, this.#span.length));
   }
@@ -53,7 +55,7 @@ export class Curve {
     this.#isUnbroken = lag !== null;
   }
 
-  /** Records that the lag could not be read, which leaves a gap in the curve. */
+  /** Records that the lag could not be read, which leaves a gap in the series. */
   interrupt(): void {
     this.#isUnbroken = false;
   }
