@@ -1,6 +1,6 @@
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
-import type { Reading } from './describe';
+import type { GroupSnapshot } from './describe';
 import { offsetKey } from './groups/positions';
 import type { GroupDescription, PartitionDescription } from './types';
 
@@ -22,8 +22,8 @@ export function rowsInUse(
   return new Map(Array.from(groupBy(current, keyOf), ([key, [row]]) => [key, row]));
 }
 
-/** Finds the leftovers in a reading of both stores, and returns their keys (see {@link offsetKey}). */
-export function leftoversOf({ description, ignoredOffsets }: Reading): ReadonlySet<string> {
+/** Finds the leftovers in a snapshot of both stores, and returns their keys (see {@link offsetKey}). */
+export function leftoversOf({ description, ignoredOffsets }: GroupSnapshot): ReadonlySet<string> {
   const inUse = rowsInUse(description.partitions);
   // The offset of a deleted partition is unused too, but may well be in the group's own store.
   const isDeleted = ({ marks, logEndOffset }: PartitionDescription): boolean =>
@@ -39,7 +39,7 @@ export function leftoversOf({ description, ignoredOffsets }: Reading): ReadonlyS
  * leftover is enough, because it shows that the group does not commit there.
  */
 export function withoutLeftovers(
-  { description, isPartial }: Reading,
+  { description, isPartial }: GroupSnapshot,
   leftovers: ReadonlySet<string>,
 ): GroupDescription {
   const isLeftover = (row: PartitionDescription): boolean => leftovers.has(offsetKey(row, row.currentOffset));

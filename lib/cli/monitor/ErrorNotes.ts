@@ -4,12 +4,12 @@ import type { Terminal } from '../Terminal';
 
 /**
  * Prints a note on standard error when the monitor meets a new error while reading the cluster, and when all errors
- * have cleared. An error that recurs in consecutive readings is printed only once.
+ * have cleared. An error that recurs in consecutive polls is printed only once.
  */
 export class ErrorNotes {
   readonly #terminal: Terminal;
   /**
-   * The errors of the previous reading, normalized by `gistOf`. A reading that fails entirely leaves the set unchanged.
+   * The errors of the previous poll, normalized by `gistOf`. A poll that fails entirely leaves the set unchanged.
    */
   #known = new Set<string>();
   #isWell = true;

@@ -48,7 +48,7 @@ export class LagSeries {
   record(span: Span, lag: number | null): void {
     const previous = this.#moveTo(span);
     const last = span.length - 1;
-    // If two readings of the cluster are more than one time step apart, some points were skipped. Fill them with the
+    // If two polls of the cluster are more than one time step apart, some points were skipped. Fill them with the
     // current lag, so that the gap does not look like an outage.
     if (lag !== null && this.#isUnbroken) this.#lags.fill(lag, Math.max(0, previous + 1), last);
     if (lag !== null) this.#raise(last, lag);

@@ -58,9 +58,9 @@ export class MonitorServer {
   readonly #parts: Parts;
   readonly #server: Server;
   readonly #streams: EventStreams;
-  /** The API responses for the latest reading of the cluster. Null until the first attempt to read it has ended. */
+  /** The API responses for the latest poll of the cluster. Null until the first attempt to read it has ended. */
   #api: ApiResponses | null = null;
-  /** Callbacks of the API requests that are waiting for the first reading of the cluster. */
+  /** Callbacks of the API requests that are waiting for the first poll of the cluster. */
   readonly #waiting = new Set<(api: ApiResponses) => void>();
 
   constructor(parts: Parts) {

@@ -20,7 +20,7 @@ export class MonitorState {
    * value comes from the monotonic clock, so that a change of the system time cannot reorder the points.
    */
   #firstRoundMs: MonotonicMs | undefined;
-  /** The result of the last successful reading of the cluster, or null before the first one. */
+  /** The result of the last successful poll of the cluster, or null before the first one. */
   #round: Round | null = null;
   /** Why the latest poll reached no broker, or null if it reached one. */
   #failure: ConnectorError | null = null;

@@ -114,7 +114,7 @@ export function play({ phases, bursts, isNew, emptied }: Story, seed: number): O
       const lagSeconds = lag && Math.max(1, lag / rate + clockError);
       return row(n, { currentOffset: offset, logEndOffset: end, lag, lagSeconds });
     });
-    const reading = report(
+    const snapshot = report(
       {
         partitions: [...partitions, ...emptiedRows],
         members: isMemberless ? 0 : 1,
@@ -122,7 +122,7 @@ export function play({ phases, bursts, isNew, emptied }: Story, seed: number): O
       },
       { emptyLogs: new Set(emptiedRows.map(keyOf)) },
     );
-    const { verdict } = history.ofGroup(reading, second * 1000);
+    const { verdict } = history.ofGroup(snapshot, second * 1000);
     wasInTrouble ||= isAlarm(truth);
     outcome.falseAlarms += Number(isAlarm(verdict) && !wasInTrouble);
     outcome.forbidden += Number(never.some((one) => one === verdict));
