@@ -5,9 +5,9 @@ import { offsetKey } from './groups/positions';
 import type { GroupDescription, PartitionDescription } from './types';
 
 /*
- * A leftover is an offset that a group no longer uses, because it commits to the other store. While the group's own
- * store cannot be read, leftovers look like its offsets, so only an earlier poll can tell them apart. A monitor that
- * starts during the outage can take them for the group's offsets.
+ * Tells the committed offsets that a group uses from those that it left behind in the other store, ZooKeeper or Kafka.
+ * While the group's own store cannot be read, the unused offsets look like its current ones, so only an earlier poll can
+ * tell them apart. A monitor that starts during the outage can mistake them for the current ones.
  */
 
 /**
@@ -22,28 +22,30 @@ export function rowsInUse(
   return new Map(Array.from(groupBy(current, keyOf), ([key, [row]]) => [key, row]));
 }
 
-/** Finds the leftovers in a snapshot of both stores, and returns their keys (see {@link offsetKey}). */
-export function leftoversOf({ description, ignoredOffsets }: GroupSnapshot): ReadonlySet<string> {
+/** Finds the unused offsets in a snapshot of both stores, and returns their keys (see {@link offsetKey}). */
+export function unusedOffsetsOf({ description, ignoredOffsets }: GroupSnapshot): ReadonlySet<string> {
   const inUse = rowsInUse(description.partitions);
-  // The offset of a deleted partition is unused too, but may well be in the group's own store.
+  // The offset of a deleted partition does not count, because it may well be in the group's own store.
   const isDeleted = ({ marks, logEndOffset }: PartitionDescription): boolean =>
     marks.includes('stale-offset') && logEndOffset === null;
-  const leftovers = new Set(ignoredOffsets);
+  const unusedOffsets = new Set(ignoredOffsets);
   for (const row of description.partitions)
-    if (inUse.get(keyOf(row)) !== row && !isDeleted(row)) leftovers.add(offsetKey(row, row.currentOffset));
-  return leftovers;
+    if (inUse.get(keyOf(row)) !== row && !isDeleted(row))
+      unusedOffsets.add(offsetKey(row, row.currentOffset));
+  return unusedOffsets;
 }
 
 /**
- * Makes a group's offsets and lag unknown if they come from one store alone, and that store still has a leftover. One
- * leftover is enough, because it shows that the group does not commit there.
+ * Makes a group's offsets and lag unknown if they come from one store alone, and that store still has an unused offset.
+ * One is enough, because it shows that the group does not commit there.
  */
-export function withoutLeftovers(
+export function withoutUnusedOffsets(
   { description, isPartial }: GroupSnapshot,
-  leftovers: ReadonlySet<string>,
+  unusedOffsets: ReadonlySet<string>,
 ): GroupDescription {
-  const isLeftover = (row: PartitionDescription): boolean => leftovers.has(offsetKey(row, row.currentOffset));
-  if (!isPartial || !description.partitions.some(isLeftover)) return description;
+  const isUnused = (row: PartitionDescription): boolean =>
+    unusedOffsets.has(offsetKey(row, row.currentOffset));
+  if (!isPartial || !description.partitions.some(isUnused)) return description;
   const unknown = { lag: null, lagSeconds: null };
   const partitions = description.partitions.map((row) => {
     const marks = row.marks.filter((mark) => mark !== 'out-of-range' && mark !== 'recreated');
