@@ -59,9 +59,9 @@ export async function loadPassword(file: string | undefined, signal: AbortSignal
  * still contains the BOM, which a later call of `trim` removes.
  */
 function textOfFile(bytes: Buffer): string {
-  const mark = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';
-  if (mark === 'feff') return bytes.swap16().toString('utf16le');
-  return mark === 'fffe' ? bytes.toString('utf16le') : textOf(bytes);
+  const bom = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';
+  if (bom === 'feff') return bytes.swap16().toString('utf16le');
+  return bom === 'fffe' ? bytes.toString('utf16le') : textOf(bytes);
 }
 
 /**

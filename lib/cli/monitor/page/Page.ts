@@ -44,7 +44,7 @@ export class Page {
   #navigate(): void {
     if (this.#navigation.route.group !== this.#feed.group) {
       this.#feed.end();
-      this.#figures.turnTo(this.#navigation.route.group);
+      this.#figures.selectGroup(this.#navigation.route.group);
       this.#feed = this.#follow();
       this.#chart.hidePointer();
     }

@@ -28,16 +28,16 @@ it('keeps the history within its limit, and forgets groups that are gone', async
   const history = new LagHistory();
   const state = new MonitorState({ cluster: 'zk:2181', intervalMs: INTERVAL_MS });
   /** Every partition gets a new offset and a new owner. */
-  const round = (prefix: string, turn: number): void => {
+  const round = (prefix: string, poll: number): void => {
     const reports = Array.from({ length: GROUPS }, (_, n) => {
       const group = `${prefix}-${n}`;
       const partitions = Array.from({ length: 20 }, (_, partition) =>
         row(partition, {
           group,
           lag: 7,
-          currentOffset: turn,
-          logEndOffset: turn + 7,
-          owner: `${group}-host-${turn}-${partition}`,
+          currentOffset: poll,
+          logEndOffset: poll + 7,
+          owner: `${group}-host-${poll}-${partition}`,
         }),
       );
       return report({ group, lag: 140, partitions });
@@ -46,9 +46,9 @@ it('keeps the history within its limit, and forgets groups that are gone', async
     state.update(history.ofAll(survey(reports), performance.now()));
   };
   const beforeMb = await usedMb();
-  for (let turn = 0; turn < 10; turn += 1) round(`passing-${turn}`, turn);
+  for (let poll = 0; poll < 10; poll += 1) round(`passing-${poll}`, poll);
   // Enough to fill the trend's two minutes and the logs of owners. Lag series have their size from the start.
-  for (let turn = 0; turn < 30; turn += 1) round('lasting', turn);
+  for (let poll = 0; poll < 30; poll += 1) round('lasting', poll);
   expect((await usedMb()) - beforeMb).toBeLessThan(LIMIT_MB);
   // Also keeps both histories alive during the measurement.
   round('lasting', 30);

@@ -136,7 +136,7 @@ export function unlistedGroup(group: string, listRoute: Route): Child[] {
 export function groupTitle(
   group: string,
   listRoute: Route,
-  marks: readonly Child[] = [],
+  labels: readonly Child[] = [],
   aside: Child = null,
 ): Markup {
   return h(
@@ -146,7 +146,7 @@ export function groupTitle(
       'div',
       {},
       h('a.back', { href: urlOf(listRoute) }, 'All groups'),
-      h('div.badges', {}, h('h1', { tabindex: -1 }, name(group)), ...marks),
+      h('div.badges', {}, h('h1', { tabindex: -1 }, name(group)), ...labels),
     ),
     aside,
   );

@@ -70,7 +70,7 @@ export class Figures {
     this.#recall();
   }
 
-  turnTo(name: string | null): void {
+  selectGroup(name: string | null): void {
     this.#name = name;
     this.groups = this.group = this.outline = this.absence = null;
     this.#recall();
