@@ -1,7 +1,7 @@
 import type { Cluster } from '../cluster/Cluster';
 import type { Lease } from '../common/lease';
 import type { TopicPartition } from '../common/types';
-import type { OffsetStore, StoredPositions } from '../offsets/OffsetStore';
+import type { OffsetStore, CommittedOffsets } from '../offsets/OffsetStore';
 import type { StartEvidence } from '../stream/partition/startOf';
 
 /**
@@ -18,7 +18,7 @@ export interface Claim {
    */
   readonly tokens: ReadonlyMap<string, OwnershipToken>;
   /** The committed offsets of the partitions. They were read after this member had acquired the partitions. */
-  readonly offsets: StoredPositions;
+  readonly offsets: CommittedOffsets;
   /**
    * For each partition without a committed offset: whether it seems to have been created after the group began to read
    * the topic. This decides where reading starts. The keys come from {@link keyOf}.

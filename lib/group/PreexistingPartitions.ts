@@ -8,7 +8,7 @@ import { untilAnyAborted } from '../common/signals';
 import type { TopicPartition } from '../common/types';
 import type { ResolvedConfig } from '../config/configTable';
 import { UNSTABLE_OFFSET_COMMIT } from '../kafka/protocol/errorCodes';
-import { isPending, isPosition, type OffsetStore } from '../offsets/OffsetStore';
+import { isPending, isCommittedOffset, type OffsetStore } from '../offsets/OffsetStore';
 import type { StartEvidence } from '../stream/partition/startOf';
 import { olderThanCommits, secondLook } from './olderThanCommits';
 
@@ -187,7 +187,7 @@ export class PreexistingPartitions {
             return;
           }
           const committed = rows.flatMap(({ at, stored }) =>
-            isPosition(stored) ? { ...stored, ...at } : [],
+            isCommittedOffset(stored) ? { ...stored, ...at } : [],
           );
           const missing = rows.flatMap(({ at, stored }) => (stored === null || isUnknown(stored) ? at : []));
           const provesOld = secondLook(committed, search);

@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster/Cluster';
-import type { StoredPosition } from '../cluster/TopicIdentity';
+import type { CommittedOffset } from '../cluster/TopicIdentity';
 import { backoff } from '../common/backoff';
 import { retry, type Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
@@ -15,7 +15,7 @@ import { NO_EPOCH } from '../kafka/protocol/leaderEpoch';
 const MIN_UNNOTICED_MS = 300_000;
 const BACKOFF = { firstMs: 100, maxMs: 1_000 };
 
-type CommittedPartition = TopicPartition & Pick<StoredPosition, 'nextOffset' | 'leaderEpoch'>;
+type CommittedPartition = TopicPartition & Pick<CommittedOffset, 'nextOffset' | 'leaderEpoch'>;
 
 interface Search {
   readonly cluster: Pick<Cluster, 'lookUpOffsets' | 'metadata'>;

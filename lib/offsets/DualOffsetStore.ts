@@ -1,14 +1,14 @@
-import type { StoredPosition } from '../cluster/TopicIdentity';
+import type { CommittedOffset } from '../cluster/TopicIdentity';
 import type { Deadline } from '../common/Deadline';
 import { ConnectorError } from '../common/errors';
 import { keyOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import {
-  isPosition,
-  type NewPosition,
+  isCommittedOffset,
+  type OffsetToCommit,
   type OffsetStore,
   type Renewal,
-  type StoredPositions,
+  type CommittedOffsets,
   type WriteOptions,
 } from './OffsetStore';
 
@@ -42,28 +42,28 @@ export class DualOffsetStore implements OffsetStore {
    * Reads the offsets from both Kafka and ZooKeeper, and returns the larger one for each partition. So it does not
    * matter which of the two stores received the group's last commit.
    */
-  async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
+  async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<CommittedOffsets> {
     const [inKafka, inZookeeper] = await Promise.all([
       this.#kafka.read(partitions, signal),
       this.#zookeeper.read(partitions, signal),
     ]);
-    const positions = new Map<string, StoredPosition | null | ConnectorError>();
+    const committed = new Map<string, CommittedOffset | null | ConnectorError>();
     for (const key of partitions.map(keyOf)) {
       const there = inZookeeper.get(key) ?? null;
-      if (isPosition(there)) this.#inZookeeper.set(key, there.nextOffset);
+      if (isCommittedOffset(there)) this.#inZookeeper.set(key, there.nextOffset);
       else this.#inZookeeper.delete(key);
-      positions.set(key, largerOf(inKafka.get(key) ?? null, there, this.#zookeeper.ignored?.get(key)));
+      committed.set(key, largerOf(inKafka.get(key) ?? null, there, this.#zookeeper.ignored?.get(key)));
     }
-    return positions;
+    return committed;
   }
 
   /** Writes the offsets to Kafka, and then to ZooKeeper. An offset that fails in Kafka is not written to ZooKeeper. */
   async write(
-    positions: readonly NewPosition[],
+    offsets: readonly OffsetToCommit[],
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
-    const failedInKafka = await this.#kafka.write(positions, options);
-    const changed = positions.filter((at) => {
+    const failedInKafka = await this.#kafka.write(offsets, options);
+    const changed = offsets.filter((at) => {
       const key = keyOf(at);
       return !failedInKafka.has(key) && this.#inZookeeper.get(key) !== at.nextOffset;
     });
@@ -103,15 +103,15 @@ export class DualOffsetStore implements OffsetStore {
  *
  * @param ignored - a stale offset that a deleted topic of the same name has left in ZooKeeper, if there is one
  */
-export function largerOf<P extends StoredPosition | null | ConnectorError>(
+export function largerOf<P extends CommittedOffset | null | ConnectorError>(
   inKafka: P,
   inZookeeper: P,
   ignored: number | undefined,
 ): P | null {
   // `ignored` is an offset in ZooKeeper that is left over from a deleted topic. If Kafka has the same offset, ignore it
   // there as well. Kafka can have such leftovers because brokers before 0.10.2 keep the offsets of a deleted topic.
-  if (isPosition(inKafka) && inKafka.nextOffset === ignored) return null;
+  if (isCommittedOffset(inKafka) && inKafka.nextOffset === ignored) return null;
   if (ConnectorError.is(inKafka)) return inKafka;
-  if (!isPosition(inKafka) || !isPosition(inZookeeper)) return inZookeeper ?? inKafka;
+  if (!isCommittedOffset(inKafka) || !isCommittedOffset(inZookeeper)) return inZookeeper ?? inKafka;
   return inZookeeper.nextOffset > inKafka.nextOffset ? inZookeeper : inKafka;
 }

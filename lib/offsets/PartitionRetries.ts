@@ -11,10 +11,10 @@ import { NONE } from '../kafka/protocol/errorCodes';
 import type { PartitionResponse } from '../kafka/protocol/topicGroups';
 import type { KafkaRequest } from '../kafka/protocol/wire';
 import { failureReason } from './failureReasons';
-import { identitiesOf, type NewPosition } from './OffsetStore';
+import { identitiesOf, type OffsetToCommit } from './OffsetStore';
 
 /** A partition whose offset is to be read or written. */
-type Wanted = Omit<NewPosition, 'nextOffset'>;
+type Wanted = Omit<OffsetToCommit, 'nextOffset'>;
 
 /** The result or error of each partition, by {@link keyOf}. */
 export type PartitionResults<A> = ReadonlyMap<string, A | ConnectorError>;

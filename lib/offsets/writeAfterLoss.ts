@@ -5,16 +5,18 @@ import { keyOf } from '../common/partitionNames';
 import { encodeOffset } from '../zookeeper/offsetText';
 import { GroupPaths } from '../zookeeper/paths';
 import type { LostSession } from '../zookeeper/SessionCloser';
-import { identitiesOf, type NewPosition } from './OffsetStore';
-import { positionIn } from './ZookeeperOffsetStore';
+import { identitiesOf, type OffsetToCommit } from './OffsetStore';
+import { committedOffsetIn } from './ZookeeperOffsetStore';
 
-interface LastPosition extends NewPosition {
+interface LastOffsetToCommit extends OffsetToCommit {
   /** Returns false if somebody else, such as a tool, has stored this offset. */
   readonly mayReplace: (offset: number | null) => boolean;
 }
 
 /** Returns the errors of the offsets that were not stored, by {@link keyOf}. */
-export type WriteAfterLoss = (positions: readonly LastPosition[]) => Promise<ReadonlyMap<string, unknown>>;
+export type WriteAfterLoss = (
+  offsets: readonly LastOffsetToCommit[],
+) => Promise<ReadonlyMap<string, unknown>>;
 
 /**
  * Returns a function that stores offsets in ZooKeeper through a lost session. Without a lease, nothing that the member
@@ -23,10 +25,10 @@ export type WriteAfterLoss = (positions: readonly LastPosition[]) => Promise<Rea
  */
 export function writeAfterLoss(session: LostSession, group: string, cluster: Cluster): WriteAfterLoss {
   const paths = new GroupPaths(group);
-  return async (positions) => {
-    const unchanged = await cluster.unchangedTopics([...identitiesOf(positions).keys()], session);
+  return async (offsets) => {
+    const unchanged = await cluster.unchangedTopics([...identitiesOf(offsets).keys()], session);
     const errors = new Map<string, unknown>();
-    await inParallel(positions, async (at) => {
+    await inParallel(offsets, async (at) => {
       try {
         if (!at.identity || !unchanged.has(at.identity)) throw dropped(at, 'its topic may have been deleted');
         await writeIfOwned(session, paths, at);
@@ -41,7 +43,7 @@ export function writeAfterLoss(session: LostSession, group: string, cluster: Clu
 async function writeIfOwned(
   { id, requests }: LostSession,
   paths: GroupPaths,
-  at: LastPosition,
+  at: LastOffsetToCommit,
 ): Promise<void> {
   const path = paths.offset(at.topic, at.partition);
   // ZooKeeper processes these reads in order. If the owner znode is still ours at the second, no later owner can have
@@ -52,7 +54,7 @@ async function writeIfOwned(
   ]);
   if (owner?.ephemeralOwner !== id) throw dropped(at, 'its owner node was lost');
   if (node === null) throw dropped(at, 'it has no offset node');
-  const stored = positionIn(node.data, path);
+  const stored = committedOffsetIn(node.data, path);
   const isWritten =
     !ConnectorError.is(stored) &&
     at.mayReplace(stored) &&
@@ -60,7 +62,7 @@ async function writeIfOwned(
   if (!isWritten) throw dropped(at, 'somebody else has changed its offset');
 }
 
-function dropped({ topic, partition }: LastPosition, why: string): ConnectorError {
+function dropped({ topic, partition }: LastOffsetToCommit, why: string): ConnectorError {
   return new ConnectorError('NOT_OWNED', `nothing is committed for ${topic}/${partition}: ${why}`, {
     topic,
     partition,

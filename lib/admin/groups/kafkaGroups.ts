@@ -14,8 +14,8 @@ import {
   offsetFetchRequest,
   type StoredPartition,
 } from '../../kafka/protocol/offsetFetch';
-import { positionIn } from '../../offsets/KafkaOffsetStore';
-import { isPosition } from '../../offsets/OffsetStore';
+import { committedOffsetIn } from '../../offsets/KafkaOffsetStore';
+import { isCommittedOffset } from '../../offsets/OffsetStore';
 import { progressOf, type ClusterAccess } from '../cluster/ClusterAccess';
 import { coordinatedMembers, topicsOfMembers, type CoordinatedMembers } from './coordinatedMembers';
 import { groupError, type Coordinators } from './Coordinators';
@@ -159,12 +159,12 @@ async function readOffsets(
     // Kafka 0.8.2 answers UNKNOWN_TOPIC_OR_PARTITION if the partition has no committed offset.
     if (at.errorCode === UNKNOWN_TOPIC_OR_PARTITION) return [];
     if (at.errorCode !== NONE) throw groupError(at.errorCode, 'OffsetFetch', broker, group);
-    const stored = positionIn(at);
+    const stored = committedOffsetIn(at);
     if (stored === null) return [];
     return {
       topic: at.topic,
       partition: at.partition,
-      offset: isPosition(stored) ? stored.nextOffset : stored,
+      offset: isCommittedOffset(stored) ? stored.nextOffset : stored,
       isOutdated: false,
     };
   });

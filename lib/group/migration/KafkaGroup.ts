@@ -20,7 +20,7 @@ import {
   UNSUPPORTED_VERSION,
 } from '../../kafka/protocol/errorCodes';
 import { heartbeatRequest, type GenerationIdentity } from '../../kafka/protocol/groupRequests';
-import { offsetCommitRequest, type CommittedPosition } from '../../kafka/protocol/offsetCommit';
+import { offsetCommitRequest, type OffsetCommitEntry } from '../../kafka/protocol/offsetCommit';
 import { allOffsetsRequest, OFFSET_FETCH, type StoredPartition } from '../../kafka/protocol/offsetFetch';
 import type { KafkaRequest } from '../../kafka/protocol/wire';
 import { OFFSETS_PER_COMMIT } from '../../offsets/KafkaOffsetStore';
@@ -185,12 +185,12 @@ export class KafkaGroup {
    * @param generation - the generation to commit in. Without one, the commit is accepted only while the group is empty.
    */
   async commit(
-    positions: readonly CommittedPosition[],
+    offsets: readonly OffsetCommitEntry[],
     generation?: GenerationIdentity,
   ): Promise<TopicPartition[]> {
     const isUnknown = ({ errorCode }: Result): boolean => errorCode === UNKNOWN_TOPIC_OR_PARTITION;
     const unknown: TopicPartition[] = [];
-    for (const some of slicesOf(positions, OFFSETS_PER_COMMIT)) {
+    for (const some of slicesOf(offsets, OFFSETS_PER_COMMIT)) {
       const results = await this.#request(
         'OffsetCommit',
         () => offsetCommitRequest(this.#group, some, generation),

@@ -4,11 +4,11 @@ import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Cluster } from '../../cluster/Cluster';
 import {
-  isPosition,
+  isCommittedOffset,
   NotKnownYet,
   type OffsetStore,
   type Renewal,
-  type StoredPositions,
+  type CommittedOffsets,
 } from '../../offsets/OffsetStore';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
 import type { MigrationNodes } from './MigrationNodes';
@@ -51,29 +51,28 @@ export class MigratedOffsetStore implements OffsetStore {
    * Reads the offsets, and commits them again with the phase metadata. Because this method writes,
    * call it only for partitions that this member owns and has not started yet.
    */
-  async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<StoredPositions> {
+  async read(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<CommittedOffsets> {
     const { kafka, cluster } = this.#options;
-    const positions = new Map(await kafka.read(partitions, signal));
-    const missing = missingOffsets(partitions, positions, cluster);
+    const committed = new Map(await kafka.read(partitions, signal));
+    const missing = missingOffsets(partitions, committed, cluster);
     const nodes = this.#options.nodes();
     if (nodes !== null)
       for (const [key, copy] of await currentOffsetsIn(nodes, cluster).read(missing, signal))
-        if (isPosition(copy) || copy instanceof NotKnownYet) positions.set(key, copy);
+        if (isCommittedOffset(copy) || copy instanceof NotKnownYet) committed.set(key, copy);
 
     const withoutPhase = partitions.flatMap(({ topic, partition }) => {
       const key = keyOf({ topic, partition });
-      const stored = positions.get(key);
+      const stored = committed.get(key);
       if (this.#withPhase.has(key) || ConnectorError.is(stored)) return [];
       return { nextOffset: NO_OFFSET, ...stored, topic, partition };
     });
     // Tolerate errors here, because the partition's next regular commit also has the phase metadata.
     const errors = await kafka.write(withoutPhase, { retryOnFailure: false });
     for (const key of withoutPhase.map(keyOf)) if (!errors.has(key)) this.#withPhase.add(key);
-    return positions;
+    return committed;
   }
 
-  readonly write: OffsetStore['write'] = (positions, options) =>
-    this.#options.kafka.write(positions, options);
+  readonly write: OffsetStore['write'] = (offsets, options) => this.#options.kafka.write(offsets, options);
 
   async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
     await this.#options.kafka.renew?.(partitions, deadline);

@@ -1,19 +1,19 @@
 import type { Cluster } from '../../cluster/Cluster';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
-import type { StoredPositions } from '../../offsets/OffsetStore';
+import type { CommittedOffsets } from '../../offsets/OffsetStore';
 
 /**
- * Returns the partitions that have no offset in `positions`. During a migration, the missing offsets may be taken from
+ * Returns the partitions that have no offset in `committed`. During a migration, the missing offsets may be taken from
  * the other store (ZooKeeper or Kafka). Recreated topics are left out, because the other store would have the offsets
  * of the deleted topic.
  */
 export function missingOffsets(
   partitions: readonly TopicPartition[],
-  positions: StoredPositions,
+  committed: CommittedOffsets,
   { metadata }: Cluster,
 ): TopicPartition[] {
   return partitions.filter(
-    (at) => positions.get(keyOf(at)) === null && !metadata.topic(at.topic).identity.isRecreated,
+    (at) => committed.get(keyOf(at)) === null && !metadata.topic(at.topic).identity.isRecreated,
   );
 }

@@ -4,7 +4,7 @@ import { inParallel } from '../../common/inParallel';
 import { keyOf, namesOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
-import { isPosition, type StoredPositions } from '../../offsets/OffsetStore';
+import { isCommittedOffset, type CommittedOffsets } from '../../offsets/OffsetStore';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { ZookeeperSession } from '../../zookeeper/ZookeeperSession';
 import { COPY_TO_KAFKA } from '../newGroupWarnings';
@@ -30,7 +30,7 @@ import { missingOffsets } from './missingOffsets';
 
 interface OwnOffsets {
   readonly partitions: readonly TopicPartition[];
-  readonly offsets: StoredPositions;
+  readonly offsets: CommittedOffsets;
 }
 
 /** Makes both checks for a migrating member. It does not wait for the coordinator, and never rejects. */
@@ -68,7 +68,7 @@ export function warnOfOffsetsInKafka(
   const missing = new Set(missingOffsets(partitions, offsets, cluster));
   const ahead = partitions.filter((at) => {
     const [own, other = -1] = [offsets.get(keyOf(at)), inKafka.get(keyOf(at))];
-    return isPosition(own) ? own.nextOffset < other : missing.has(at) && other >= 0;
+    return isCommittedOffset(own) ? own.nextOffset < other : missing.has(at) && other >= 0;
   });
   if (ahead.length === 0 || config['offsets.storage'] === 'kafka') return;
   cluster.setUpWarnings.warn(

@@ -8,7 +8,7 @@ import type { OwnershipToken } from '../../consumption/Claim';
 import type { AttemptResult, Driver, DriverParts } from '../Driver';
 import { spreadOverStreams, streamsOf } from '../spreadOverStreams';
 import { BrokerAccess, type StandaloneAccess } from './StandaloneAccess';
-import { UnstoredPositions } from './UnstoredPositions';
+import { NoGroupOffsetStore } from './NoGroupOffsetStore';
 import { WantedPartitions } from './WantedPartitions';
 import { ZookeeperAccess } from './ZookeeperAccess';
 
@@ -28,7 +28,7 @@ export class StandaloneDriver implements Driver {
   readonly #access: StandaloneAccess;
   readonly #wanted: WantedPartitions;
   /** The in-memory replacement for the offset store. Null if there is a `group.id` to commit offsets under. */
-  readonly #unstored: UnstoredPositions | null;
+  readonly #noGroupStore: NoGroupOffsetStore | null;
   /** Aborted if the cluster is replaced during the current rebalance attempt. */
   #clusterEnds = new AbortController();
 
@@ -39,7 +39,7 @@ export class StandaloneDriver implements Driver {
       ? new ZookeeperAccess(context, parts)
       : new BrokerAccess(context, parts.cluster);
     this.#wanted = new WantedPartitions(context, parts);
-    this.#unstored = config['group.id'] === '' ? new UnstoredPositions() : null;
+    this.#noGroupStore = config['group.id'] === '' ? new NoGroupOffsetStore() : null;
   }
 
   get sessionState(): SessionState | null {
@@ -79,14 +79,14 @@ export class StandaloneDriver implements Driver {
     if (leaving.size > 0) {
       const owned = [...leaving].filter(({ isOwned }) => isOwned);
       await handover.revoke(leaving, { reason: 'rebalance' });
-      this.#unstored?.keep(without(owned, wanted));
+      this.#noGroupStore?.keep(without(owned, wanted));
     }
 
     const kept = handover.owned;
     const partitions = await runs.step('assign', () =>
       spreadOverStreams(without(wanted, kept), kept, streams),
     );
-    const store = this.#unstored ?? this.#access.offsets;
+    const store = this.#noGroupStore ?? this.#access.offsets;
     const partlyRead = new Set(subscription.selected?.map(({ topic }) => topic));
     await preexistingPartitions.checkCommits(store, runs.context.signal, partlyRead);
     const hasStarted = await handover.assign({
@@ -98,7 +98,7 @@ export class StandaloneDriver implements Driver {
       signal,
     });
     if (!hasStarted) throw new ConnectorError('REBALANCE_FAILED', 'the cluster was replaced meanwhile');
-    this.#unstored?.forget(partitions);
+    this.#noGroupStore?.forget(partitions);
     return 'changed';
   }
 

@@ -3,7 +3,7 @@ import { inParallel } from '../../common/inParallel';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import type { Context } from '../../config/Context';
-import { isPosition } from '../../offsets/OffsetStore';
+import { isCommittedOffset } from '../../offsets/OffsetStore';
 import type { StartEvidence } from '../../stream/partition/startOf';
 import { GroupPaths } from '../../zookeeper/paths';
 import type { Creation } from '../../zookeeper/sessionTypes';
@@ -134,7 +134,7 @@ export class NodeAges {
     // run. With auto-commit, assume that the earlier run committed offsets, even if Kafka has deleted them since.
     if (config['auto.commit.enable'] && isBefore(owners, firstReader)) return owners;
     const all = partitions.map((partition) => ({ topic, partition }));
-    return [...(await offsets.store.read(all, signal)).values()].some(isPosition) ? owners : null;
+    return [...(await offsets.store.read(all, signal)).values()].some(isCommittedOffset) ? owners : null;
   }
 }
 

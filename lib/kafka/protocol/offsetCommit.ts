@@ -46,7 +46,7 @@ export const OFFSET_COMMIT = {
   }),
 } satisfies Api;
 
-export interface CommittedPosition extends NextOffset {
+export interface OffsetCommitEntry extends NextOffset {
   /** The leader epoch of the last consumed message, which precedes `nextOffset`. By default, no epoch is committed. */
   readonly leaderEpoch?: number;
   /**
@@ -71,10 +71,10 @@ const LAST_BY_NAME = 9;
  */
 export function offsetCommitRequest(
   group: string,
-  positions: readonly CommittedPosition[],
+  offsets: readonly OffsetCommitEntry[],
   { generationId, memberId, instanceId }: Omit<GenerationIdentity, 'group'> = UNMANAGED,
 ): KafkaRequest<readonly PartitionResponse[]> {
-  const topics = byTopic(positions, ({ partition, nextOffset, leaderEpoch = NO_EPOCH, metadata = '' }) => ({
+  const topics = byTopic(offsets, ({ partition, nextOffset, leaderEpoch = NO_EPOCH, metadata = '' }) => ({
     partitionIndex: partition,
     committedOffset: nextOffset,
     committedLeaderEpoch: leaderEpoch,
@@ -99,7 +99,7 @@ export function offsetCommitRequest(
       })),
     ),
   );
-  return positions.every(({ topicId }) => typeof topicId === 'string')
+  return offsets.every(({ topicId }) => typeof topicId === 'string')
     ? request
     : { ...request, maxVersion: LAST_BY_NAME };
 }

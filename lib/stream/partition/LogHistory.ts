@@ -1,4 +1,4 @@
-import type { StoredPosition, TopicIdentity } from '../../cluster/TopicIdentity';
+import type { CommittedOffset, TopicIdentity } from '../../cluster/TopicIdentity';
 import { NO_EPOCH } from '../../kafka/protocol/leaderEpoch';
 import type { EpochRange } from '../../kafka/records/messageSet';
 
@@ -15,11 +15,11 @@ const MAX_RANGES = 64;
 export class LogHistory {
   #topic: TopicIdentity | null;
   /** The offset and leader epoch at which reading began. That epoch may have begun at an earlier offset. */
-  #start: StoredPosition | null;
+  #start: CommittedOffset | null;
   /** The fetched offset range of each leader epoch, oldest first. */
   #ranges: EpochRange[] = [];
 
-  constructor(topic: TopicIdentity | null, start: StoredPosition | null = null) {
+  constructor(topic: TopicIdentity | null, start: CommittedOffset | null = null) {
     this.#topic = topic;
     this.#start = start;
   }
@@ -75,7 +75,7 @@ export class LogHistory {
    * Returns a copy of this history without the offsets from `position` on. If no fetched messages come before
    * `position`, the copy starts there, and takes its leader epoch from `position`.
    */
-  upTo(position: StoredPosition): LogHistory {
+  upTo(position: CommittedOffset): LogHistory {
     const ranges = this.#rangesBelow(position.nextOffset);
     const isAtStart = position.nextOffset === this.#start?.nextOffset;
     const part = new LogHistory(this.topic, ranges.length > 0 || isAtStart ? this.#start : position);

@@ -121,7 +121,7 @@ describe('a lasting fault:', () => {
   );
 
   it.concurrent(
-    'a stored position with an epoch that no broker has reached only delays its partition',
+    'a committed offset with an epoch that no broker has reached only delays its partition',
     async () => {
       await using cluster = await startCluster(TAPPED);
       await using group = await TestGroup.on(cluster, { topics: { t: 1 } });

@@ -106,7 +106,7 @@ describe.each([
         second.connector.health().problems.some(({ code }) => code === 'PARTITION_FAILED'),
       );
       await second.connector.seek({ topic, partition: 1, nextOffset: 'earliest' });
-      await group.until('a stored position', () => committedBy(second).includes('1@0'));
+      await group.until('a committed offset', () => committedBy(second).includes('1@0'));
       expect(await readToEnd(second.stream())).toEqual({ read: ['1@0', '1@1'] });
       expect(second.eventsOf('offset:reset')).toEqual([]);
     });

@@ -18,7 +18,7 @@ const SHORT_RETENTION = {
 /** The approximate number of messages that this retention keeps. */
 const KEPT = 60;
 
-/** The stored position of each partition; `first` and `next` are the ends of its log. */
+/** The committed offset of each partition; `first` and `next` are the ends of its log. */
 const CASES = [
   { what: 'inside', text: (first: number) => String(first + 7), from: 'stored' },
   { what: 'too high', text: (_: number, next: number) => String(next + 1000), from: 'out-of-range' },
@@ -34,7 +34,7 @@ const partitionsFrom = (...froms: string[]): number[] =>
   PARTITIONS.filter((partition) => froms.includes(CASES[partition]?.from ?? ''));
 
 describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])(
-  'a stored position on Kafka $kafka',
+  'a committed offset on Kafka $kafka',
   ({ kafka }) => {
     const brokerProperties = {
       'log.retention.check.interval.ms': String(RETENTION_INTERVAL_MS),

@@ -161,7 +161,7 @@ it('a seek that comes while the listener runs is stored if the member shuts down
   expect(group.cluster.znodes().get('/consumers/g/offsets/t/1')).toBe('4');
 });
 
-it('a late seek to the stored position holds, although a commit of a later one is on its way', async () => {
+it('a late seek to the committed offset holds, although a commit of a later one is on its way', async () => {
   await using cluster = await startCluster({ taps: true });
   await using group = await TestGroup.on(cluster, { ...GROUP_G, topics: { t: 1 } });
   cluster.produce('t', numbered(10));

@@ -197,7 +197,7 @@ describe.each([{ kafka: '0.8.2.2' }, { kafka: '3.9.1' }])('on Kafka $kafka', ({ 
     });
   });
 
-  describe('a stored position', () => {
+  describe('a committed offset', () => {
     it.each(['smallest', 'largest'] as const)(
       'that is too high or absent applies auto.offset.reset=%s, and one that is not a number stops only its partition',
       async (reset) => {

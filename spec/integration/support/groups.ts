@@ -8,7 +8,7 @@ import { waitFor } from '../../support/waitFor';
 
 export const LIMIT_MS = 90_000;
 
-/** Stored positions by partition; missing ones are left out. */
+/** Committed offsets by partition; missing ones are left out. */
 export async function storedOf(
   zookeeper: ZookeeperAdmin,
   group: string,

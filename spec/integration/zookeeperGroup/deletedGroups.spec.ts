@@ -75,7 +75,7 @@ async function leftBy(group: string, topics: readonly string[]): Promise<string>
   return group;
 }
 
-/** The owned partitions and stored positions of a group's topic in ZooKeeper; null for a missing node. */
+/** The owned partitions and committed offsets of a group's topic in ZooKeeper; null for a missing node. */
 async function nodesOf(group: string, topic: string): Promise<{ owners: unknown; offsets: unknown }> {
   const owners = `/consumers/${group}/owners/${topic}`;
   const offsets = `/consumers/${group}/offsets/${topic}`;

@@ -274,7 +274,7 @@ describe.each([
   );
 
   /**
-   * Starts a member in a group whose stored positions are the ends of all partitions, so it reads only new messages.
+   * Starts a member in a group whose committed offsets are the ends of all partitions, so it reads only new messages.
    */
   async function startAtEnd(group: string, name: string, count: number): Promise<LocalMember> {
     for (const partition of PARTITIONS) {

@@ -86,7 +86,7 @@ describe('on Kafka 0.8.2.2', () => {
       expect(span && stepsIn(a, span).map(({ step }) => step)).toEqual(steps);
     });
 
-    it('continues at the stored position if another client has changed it', async () => {
+    it('continues at the committed offset if another client has changed it', async () => {
       await using group = await TestGroup.on(cluster, { partitions: 2 });
       await produce(group, 10);
       const a = await joinTraced(group, 'a', { properties });

@@ -194,7 +194,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
         .filter(({ clientId, atMs }) => clientId.startsWith(`member-${group}`) && atMs >= sinceMs)
         .map(({ topics }) => [...topics]);
 
-    it('stay deleted while members keep looking for leaders; when created again, they are read from the start, and the stored positions no longer count', async () => {
+    it('stay deleted while members keep looking for leaders; when created again, they are read from the start, and the committed offsets no longer count', async () => {
       const group = 'bereft';
       await cluster.createTopic('doomed', { partitions: 4 });
       await cluster.createTopic('control', { partitions: 4 });
@@ -266,7 +266,7 @@ describe.each(['0.8.2.2', '3.9.1'])('topics on Kafka %s', (kafka) => {
       await complete(await produceTo('control', [0, 1, 2, 3], 5, 'meanwhile'), members);
       await expect(zookeeper.exists('/brokers/topics/doomed')).resolves.toBe(false);
 
-      // Stored positions stay, since the topic may be created again.
+      // Committed offsets stay, since the topic may be created again.
       await expect(storedOf(group, 'doomed')).resolves.toEqual(before);
       const counts = members.map(({ messages }) => messages.length);
       const resets = members.map((member) => member.eventsOf('offset:reset').length);

@@ -106,7 +106,7 @@ describe.each(['0.8.2.2', '3.9.1'])('with Kafka %s', (kafka) => {
       const nodes = await Promise.all(paths.map((path) => zookeeper.get(path)));
       expect(nodes.map((node) => node?.ephemeralOwner)).toEqual(paths.map(() => sessionOf(member)));
     }
-    // No other client has changed its stored positions, so it continues where it was.
+    // No other client has changed its committed offsets, so it continues where it was.
     expect(await group.end()).toEqual(FLAWLESS);
     expect(disorderOf(member.messages)).toEqual([]);
     await group.untilStored();

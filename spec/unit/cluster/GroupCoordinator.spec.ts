@@ -10,10 +10,10 @@ import { waitFor } from '../../support/waitFor';
 import { gate } from '../fetch/support/consumption';
 import { leavesNothing } from '../kafka/support/leavesNothing';
 import { RawServer } from '../kafka/support/RawServer';
-import { AGAIN, kafkaStoreOf, ONCE, positions } from '../offsets/support/kafkaStoreOf';
+import { AGAIN, kafkaStoreOf, ONCE, toCommit } from '../offsets/support/kafkaStoreOf';
 import { APIS, ScriptedCoordinator } from '../offsets/support/ScriptedCoordinator';
 
-const AT = positions(['t/0', 5]);
+const AT = toCommit(['t/0', 5]);
 const RUNS = 5;
 
 /** An address where nobody listens. */
@@ -166,7 +166,7 @@ describe('the group coordinator', () => {
     await using two = await ScriptedCoordinator.start({ id: 2 });
     one.commitErrorCode = ({ partition }, nth) => (nth > 1 && partition > 0 ? 16 : 0);
     using store = kafkaStoreOf([one.endpoint], { 'offsets.channel.backoff.ms': 60_000 });
-    const both = positions(['t/0', 5], ['t/1', 6]);
+    const both = toCommit(['t/0', 5], ['t/1', 6]);
     await store.write(both, ONCE);
     one.coordinator = () => two;
     await expect(store.write(both, ONCE)).resolves.toEqual(new Map());

@@ -100,7 +100,7 @@ it('the commit of an initial position is not retried if the topic was recreated'
     offsetCommits,
     new Streams(context, drainTimeoutOf(context)),
   );
-  await automatic.storeFirstPositions(ending.signal);
+  await automatic.commitStartOffsets(ending.signal);
   expect(commits).toBe(1);
 });
 
@@ -123,6 +123,6 @@ it('the commit of an initial position that was not stored is retried after yield
     offsetCommits,
     new Streams(context, drainTimeoutOf(context)),
   );
-  await automatic.storeFirstPositions(ending.signal);
+  await automatic.commitStartOffsets(ending.signal);
   expect(order).toEqual(['commit', 'turn', 'commit']);
 });

@@ -137,7 +137,7 @@ describe('Consumption, pause and seek', () => {
     expect(readers[1].seen).toEqual(['0@3']);
   });
 
-  it('never goes below the stored position, however often partitions are paused and resumed during rebalances', async () => {
+  it('never goes below the committed offset, however often partitions are paused and resumed during rebalances', async () => {
     await using broker = await brokerWith(600);
     await using member = new MemberUnderTest(clusterOf([broker]));
     member.store.stored.set('orders/0', 500);
@@ -316,7 +316,7 @@ describe('Consumption, stopped partitions', () => {
     expect([reader.seen, member.store.stored.get('orders/0')]).toEqual([range(0, 0, 1), 2]);
   });
 
-  it('stops only the partition whose stored position is not a number, with each claim, until a seek', async () => {
+  it('stops only the partition whose committed offset is not a number, with each claim, until a seek', async () => {
     await using broker = await brokerWith(3, 2);
     const store = new MemoryOffsetStore();
     store.stored.set(

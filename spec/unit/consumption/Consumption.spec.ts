@@ -47,7 +47,7 @@ describe('Consumption, between two claims', () => {
     expect(member.store.writes).toEqual([]);
   });
 
-  it('continues at the stored position if somebody else has moved it', async () => {
+  it('continues at the committed offset if somebody else has moved it', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]));
     const reader = new Reader(member.stream);
@@ -61,7 +61,7 @@ describe('Consumption, between two claims', () => {
     expect(reader.seen.slice(10)).toEqual(range(0, 4, 9));
   });
 
-  it('continues at the stored position if another member has owned the partition, even if that member has stored nothing', async () => {
+  it('continues at the committed offset if another member has owned the partition, even if that member has stored nothing', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]), {
       settings: { 'auto.commit.enable': 'false' },
@@ -76,7 +76,7 @@ describe('Consumption, between two claims', () => {
     expect(reader.seen.slice(10)).toEqual(range(0, 4, 9));
   });
 
-  it('continues at its last stored position if the store has lost its data', async () => {
+  it('continues at its last committed offset if the store has lost its data', async () => {
     await using broker = await brokerWith(10);
     await using member = new MemberUnderTest(clusterOf([broker]), {
       settings: { 'auto.commit.enable': 'false', 'auto.offset.reset': 'largest' },

@@ -311,7 +311,7 @@ describe('BrokerFetcher, missing positions', () => {
     expect(await nextMessages(t, 1)).toEqual(['0@7']);
   });
 
-  it('replaces a stored position that no longer exists at once, if everything before it has been processed', async () => {
+  it('replaces a committed offset that no longer exists at once, if everything before it has been processed', async () => {
     await using broker = await ScriptedBroker.start();
     await using t = new FetcherUnderTest(broker, { 'auto.offset.reset': 'smallest' });
     broker.log('orders', 0).deleteBelow(7);

@@ -64,7 +64,7 @@ describe('the validation of a position', () => {
     expect([takeAll(t.queue), broker.validated]).toEqual([['0@1'], []]);
   });
 
-  it('moves a stored position back to where the logs diverge, so that it is stored again', async () => {
+  it('moves a committed offset back to where the logs diverge, so that it is stored again', async () => {
     await using broker = await ScriptedBroker.start({ kafka: '2.4' });
     await using t = fetcherAt(broker, 2);
     produce(broker, 1, 1, 2, 2, 2);

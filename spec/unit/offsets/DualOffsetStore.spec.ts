@@ -4,7 +4,7 @@ import { Deadline } from '../../../lib/common/Deadline';
 import { ConnectorError } from '../../../lib/common/errors';
 import { DualOffsetStore } from '../../../lib/offsets/DualOffsetStore';
 import type { Renewal } from '../../../lib/offsets/OffsetStore';
-import { AGAIN, NO_END, ONCE, positions } from './support/kafkaStoreOf';
+import { AGAIN, NO_END, ONCE, toCommit } from './support/kafkaStoreOf';
 import { MemoryOffsetStore, withoutEpoch } from './support/MemoryOffsetStore';
 
 const AT = { topic: 't', partition: 0 };
@@ -74,7 +74,7 @@ describe('writing offsets to both stores', () => {
   it('writes to Kafka first, then to ZooKeeper, with the same options', async () => {
     const { kafka, zookeeper, dual } = parts();
     const open = kafka.block();
-    const writing = dual.write(positions(['t/0', 5], ['t/1', 6]), AGAIN);
+    const writing = dual.write(toCommit(['t/0', 5], ['t/1', 6]), AGAIN);
     await new Promise((resolve) => setImmediate(resolve));
     expect([kafka.writes, zookeeper.writes]).toEqual([['t/0=5', 't/1=6'], []]);
     open();
@@ -91,19 +91,19 @@ describe('writing offsets to both stores', () => {
       [0, 1].map((partition) => ({ topic: 't', partition })),
       NO_END,
     );
-    for (let times = 0; times < 2; times += 1) await dual.write(positions(['t/0', 5], ['t/1', 6]), ONCE);
+    for (let times = 0; times < 2; times += 1) await dual.write(toCommit(['t/0', 5], ['t/1', 6]), ONCE);
     expect(kafka.writes).toEqual(['t/0=5', 't/1=6', 't/0=5', 't/1=6']);
     expect(zookeeper.writes).toEqual(['t/1=6']);
-    await dual.write(positions(['t/0', 4]), ONCE);
+    await dual.write(toCommit(['t/0', 4]), ONCE);
     expect(zookeeper.writes).toEqual(['t/1=6', 't/0=4']);
   });
 
   it('writes offsets to ZooKeeper again that are no longer there', async () => {
     const { zookeeper, dual } = parts();
-    await dual.write(positions(['t/0', 5]), ONCE);
+    await dual.write(toCommit(['t/0', 5]), ONCE);
     zookeeper.stored.clear();
     await dual.read([AT], NO_END);
-    await dual.write(positions(['t/0', 5]), ONCE);
+    await dual.write(toCommit(['t/0', 5]), ONCE);
     expect(zookeeper.writes).toEqual(['t/0=5', 't/0=5']);
   });
 
@@ -112,7 +112,7 @@ describe('writing offsets to both stores', () => {
     const refusal = new ConnectorError('NO_AUTH', 'no');
     kafka.failing.set('t/0', FAILURE);
     zookeeper.failing.set('t/1', refusal);
-    await expect(dual.write(positions(['t/0', 5], ['t/1', 6], ['t/2', 7]), ONCE)).resolves.toEqual(
+    await expect(dual.write(toCommit(['t/0', 5], ['t/1', 6], ['t/2', 7]), ONCE)).resolves.toEqual(
       new Map([
         ['t/0', FAILURE],
         ['t/1', refusal],
@@ -121,25 +121,25 @@ describe('writing offsets to both stores', () => {
     expect(zookeeper.writes).toEqual(['t/1=6', 't/2=7']);
     kafka.failing.clear();
     zookeeper.failing.clear();
-    await dual.write(positions(['t/0', 5], ['t/1', 6], ['t/2', 7]), ONCE);
+    await dual.write(toCommit(['t/0', 5], ['t/1', 6], ['t/2', 7]), ONCE);
     expect(zookeeper.writes.slice(2)).toEqual(['t/0=5', 't/1=6']);
   });
 
   it('writes to ZooKeeper again after a failed write', async () => {
     const { zookeeper, dual } = parts();
-    await dual.write(positions(['t/0', 5]), ONCE);
+    await dual.write(toCommit(['t/0', 5]), ONCE);
     zookeeper.rejection = FAILURE;
-    await expect(dual.write(positions(['t/0', 6]), ONCE)).rejects.toBe(FAILURE);
+    await expect(dual.write(toCommit(['t/0', 6]), ONCE)).rejects.toBe(FAILURE);
     zookeeper.rejection = null;
     // The failed write may have taken effect.
-    await dual.write(positions(['t/0', 5]), ONCE);
+    await dual.write(toCommit(['t/0', 5]), ONCE);
     expect(zookeeper.writes).toEqual(['t/0=5', 't/0=6', 't/0=5']);
   });
 
   it('rejects if Kafka does, without a request to ZooKeeper', async () => {
     const { kafka, zookeeper, dual } = parts();
     kafka.rejection = FAILURE;
-    await expect(dual.write(positions(['t/0', 5]), ONCE)).rejects.toBe(FAILURE);
+    await expect(dual.write(toCommit(['t/0', 5]), ONCE)).rejects.toBe(FAILURE);
     expect(zookeeper.calls).toEqual([]);
   });
 });

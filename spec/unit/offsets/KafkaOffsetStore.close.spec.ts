@@ -1,10 +1,10 @@
 import { waitFor } from '../../support/waitFor';
 import { failureOf } from '../kafka/support/failureOf';
 import { leavesNothing } from '../kafka/support/leavesNothing';
-import { AGAIN, kafkaStoreOf, NO_END, ONCE, positions } from './support/kafkaStoreOf';
+import { AGAIN, kafkaStoreOf, NO_END, ONCE, toCommit } from './support/kafkaStoreOf';
 import { ScriptedCoordinator } from './support/ScriptedCoordinator';
 
-const AT = positions(['t/0', 5], ['t/1', 0], ['u/0', 7]);
+const AT = toCommit(['t/0', 5], ['t/1', 0], ['u/0', 7]);
 
 const commits = (broker: ScriptedCoordinator): string[] =>
   broker.asked.filter((one) => one.startsWith('OffsetCommit'));

@@ -4,11 +4,11 @@ import { TopicIdentity } from '../../../lib/cluster/TopicIdentity';
 import { ConnectorError } from '../../../lib/common/errors';
 import { BrokerConnection } from '../../../lib/kafka/connection/BrokerConnection';
 import { failureOf } from '../kafka/support/failureOf';
-import { AGAIN, kafkaStoreOf, lasting, NO_END, ONCE, positions } from './support/kafkaStoreOf';
+import { AGAIN, kafkaStoreOf, lasting, NO_END, ONCE, toCommit } from './support/kafkaStoreOf';
 import { withoutEpoch } from './support/MemoryOffsetStore';
 import { APIS, ScriptedCoordinator } from './support/ScriptedCoordinator';
 
-const AT = positions(['t/0', 5], ['t/1', 0], ['u/0', 7]);
+const AT = toCommit(['t/0', 5], ['t/1', 0], ['u/0', 7]);
 const ALL = ' t/0=5 t/1=0 u/0=7';
 const keyIs = (key: string) => (at: { topic: string; partition: number }) =>
   `${at.topic}/${at.partition}` === key;

@@ -2,10 +2,10 @@ import type { ConnectorConfig } from '../../../lib/config/ConnectorConfig';
 import type { EmbeddedCluster } from '../../../lib/testing/EmbeddedCluster';
 import { GENERATIONS, type Generation } from '../../../lib/testing/kafka/protocol/Generation';
 import { startCluster } from '../../support/cluster/startCluster';
-import { AGAIN, kafkaStoreOf, NO_END, ONCE, positions } from './support/kafkaStoreOf';
+import { AGAIN, kafkaStoreOf, NO_END, ONCE, toCommit } from './support/kafkaStoreOf';
 import { withoutEpoch } from './support/MemoryOffsetStore';
 
-const AT = positions(['t/0', 5], ['t/1', 0], ['u/0', 7]);
+const AT = toCommit(['t/0', 5], ['t/1', 0], ['u/0', 7]);
 
 /** The JSON version of the brokers' registrations. Without a number here they respond to ApiVersions. */
 const REGISTRATIONS: Partial<Record<Generation, number>> = { '0.8': 1, '0.9': 2 };
@@ -30,7 +30,7 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
   it('are stored only there and read by the next member, including 0 and missing ones', async () => {
     using store = newStore();
     await expect(store.write(AT, AGAIN)).resolves.toEqual(new Map());
-    await expect(store.write(positions(['t/0', 4]), ONCE)).resolves.toEqual(new Map());
+    await expect(store.write(toCommit(['t/0', 4]), ONCE)).resolves.toEqual(new Map());
     using next = newStore();
     await expect(next.read([...AT, { topic: 'u', partition: 1 }], NO_END)).resolves.toEqual(
       new Map([
@@ -64,7 +64,7 @@ describe.each(GENERATIONS)('offsets with the coordinator of Kafka %s', (kafka) =
     // One broker is the coordinator, and the others have replicas.
     for (const [n, { id }] of cluster.brokers.entries()) {
       await cluster.stopBroker(id);
-      await expect(store.write(positions(['t/0', 10 + n]), AGAIN)).resolves.toEqual(new Map());
+      await expect(store.write(toCommit(['t/0', 10 + n]), AGAIN)).resolves.toEqual(new Map());
       await cluster.startBroker(id);
     }
     await expect(store.read(AT.slice(0, 1), NO_END)).resolves.toEqual(new Map([['t/0', withoutEpoch(12)]]));
@@ -75,7 +75,7 @@ it('commits for a group with members that the brokers coordinate fail, and the e
   await using cluster = await startCluster({ topics: { t: 1 } });
   using store = kafkaStoreOf(cluster.brokers);
   cluster.failNextRequest({ api: 'OffsetCommit', errorCode: 'UNKNOWN_MEMBER_ID' });
-  const errors = await store.write(positions(['t/0', 5]), AGAIN);
+  const errors = await store.write(toCommit(['t/0', 5]), AGAIN);
   expect([...errors.values()]).toMatchObject([
     {
       code: 'BROKER_ERROR',
@@ -85,7 +85,7 @@ it('commits for a group with members that the brokers coordinate fail, and the e
   ]);
 });
 
-it('the leader epoch of a position is stored and read with it', async () => {
+it('the leader epoch of a committed offset is stored and read with it', async () => {
   await using cluster = await startCluster({ kafka: '4', topics: { t: 1 } });
   using store = kafkaStoreOf(cluster.brokers);
   const at = { topic: 't', partition: 0 };

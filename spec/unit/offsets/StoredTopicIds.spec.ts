@@ -1,5 +1,5 @@
 import { ConnectorError } from '../../../lib/common/errors';
-import { isPosition, NotKnownYet } from '../../../lib/offsets/OffsetStore';
+import { isCommittedOffset, NotKnownYet } from '../../../lib/offsets/OffsetStore';
 import type { BrokerTopicIds } from '../../../lib/offsets/topicIdsAt';
 import type { ZookeeperOffsetStore } from '../../../lib/offsets/ZookeeperOffsetStore';
 import { FakeSession } from '../zookeeper/support/FakeSession';
@@ -35,7 +35,7 @@ const nodeText = (): string | undefined => fake.nodes.get(NODE)?.data.toString()
 
 async function offsetsIn(store: ZookeeperOffsetStore): Promise<unknown[]> {
   const read = await store.read([T0, T1], signal);
-  return [read.get('t/0'), read.get('t/1')].map((one) => (isPosition(one) ? one.nextOffset : one));
+  return [read.get('t/0'), read.get('t/1')].map((one) => (isCommittedOffset(one) ? one.nextOffset : one));
 }
 
 describe("a topic's id", () => {
@@ -114,8 +114,8 @@ describe('offsets that were stored with another topic id', () => {
 
   it('are ignored by peek, which records no recreation', async () => {
     withOffsets('{"id":"A"}');
-    const positions = await storeAt(reporting('B')).peek([T0]);
-    expect([[...positions.values()], nodeText()]).toEqual([[null], '{"id":"A"}']);
+    const committed = await storeAt(reporting('B')).peek([T0]);
+    expect([[...committed.values()], nodeText()]).toEqual([[null], '{"id":"A"}']);
   });
 
   it('are kept by peek while brokers are registered in ZooKeeper', async () => {

@@ -71,14 +71,14 @@ it('stores nothing for a topic that was recreated while the check of the ownersh
   expect([[...errors.keys()], fake.asked]).toEqual([['t/0'], []]);
 });
 
-it('writes as many positions as possible, and returns the errors of the others', async () => {
+it('writes as many committed as possible, and returns the errors of the others', async () => {
   const { fake, store } = make();
   const refusal = new ConnectorError('NO_AUTH', 'no');
   fake.before = (request) => {
     if (request === `write ${paths.offset('t', 1)}`) throw refusal;
   };
-  const positions = [0, 1, 2].map((partition) => ({ topic: 't', partition, nextOffset: 5 + partition }));
-  await expect(store.write(positions)).resolves.toEqual(new Map([['t/1', refusal]]));
+  const toCommit = [0, 1, 2].map((partition) => ({ topic: 't', partition, nextOffset: 5 + partition }));
+  await expect(store.write(toCommit)).resolves.toEqual(new Map([['t/1', refusal]]));
   expect([0, 1, 2].map((n) => fake.nodes.get(paths.offset('t', n))?.data.toString())).toEqual([
     '5',
     undefined,
@@ -98,7 +98,7 @@ it('never deletes offsets', () => {
   expect(make().store.forgets).toBe(false);
 });
 
-it('reads positions, null for a missing node or a negative number, and an error for an invalid one', async () => {
+it('reads committed, null for a missing node or a negative number, and an error for an invalid one', async () => {
   const { fake, store } = make();
   const texts = ['5', '-1', 'five'];
   for (const [partition, text] of texts.entries()) fake.put(paths.offset('t', partition), text, '0x0');
@@ -122,7 +122,7 @@ describe('an offset of a topic', () => {
   };
 
   /** @param history - the nodes in the order in which they were written, or with a minus deleted */
-  async function readAfter(history: string): Promise<{ positions: unknown[]; reports: string[] }> {
+  async function readAfter(history: string): Promise<{ committed: unknown[]; reports: string[] }> {
     const fake = new FakeSession();
     for (const step of history.split(' ')) {
       const node = NODES[step.replace('-', '')] ?? step;
@@ -137,12 +137,12 @@ describe('an offset of a topic', () => {
       },
     });
     const read = await store.read([at, { ...at, partition: 1 }], signal);
-    return { positions: [read.get('t/0'), read.get('t/1')], reports };
+    return { committed: [read.get('t/0'), read.get('t/1')], reports };
   }
 
   it('that was recreated is ignored, unless it was written afterwards', async () => {
     expect(await readAfter('parent topic offset later -topic topic later')).toEqual({
-      positions: [null, withoutEpoch(5)],
+      committed: [null, withoutEpoch(5)],
       reports: ['t recreated'],
     });
   });
@@ -151,13 +151,13 @@ describe('an offset of a topic', () => {
     ['was reassigned', 'parent topic offset other -other topic'],
     ['is deleted', 'parent topic offset -topic'],
   ])('that %s is still used', async (_, history) => {
-    expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: [] });
+    expect(await readAfter(history)).toEqual({ committed: [withoutEpoch(5), null], reports: [] });
   });
 
   it.each([
     ['no topic was ever deleted', 'parent offset topic'],
     ['all topics are newer than it', 'offset parent topic other -other'],
   ])('that may have been copied is used with a warning, if %s', async (_, history) => {
-    expect(await readAfter(history)).toEqual({ positions: [withoutEpoch(5), null], reports: ['t doubted'] });
+    expect(await readAfter(history)).toEqual({ committed: [withoutEpoch(5), null], reports: ['t doubted'] });
   });
 });

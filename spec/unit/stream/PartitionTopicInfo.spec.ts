@@ -13,7 +13,7 @@ function commit(info: PartitionTopicInfo, nextOffset: number): boolean {
 describe('PartitionTopicInfo', () => {
   const queue = queueOf();
 
-  it('starts at the stored position, if there is one', () => {
+  it('starts at the committed offset, if there is one', () => {
     const known = infoOf(queue, { stored: 7 });
     expect([
       known.fetch.offset,
@@ -107,7 +107,7 @@ describe('PartitionTopicInfo', () => {
     expect(info.fetch.offset).toBe(9);
   });
 
-  it('resumes at the processed or committed position of an earlier claim, and allows a lower commit after a seek in that claim', () => {
+  it('resumes at the processed or committed offset of an earlier claim, and allows a lower commit after a seek in that claim', () => {
     const positions = ({ fetch, reader }: PartitionTopicInfo): unknown[] => [
       fetch.offset,
       reader.deliveredOffset,

@@ -60,8 +60,8 @@ export const DEFECTS: readonly Defect[] = [
       },
       {
         file: 'lib/group/Handover.ts',
-        find: 'readPositions(claim, partitions, ended)',
-        replace: 'Promise.resolve(claim.early ?? readPositions(claim, partitions, ended))',
+        find: 'readCommittedOffsets(claim, partitions, ended)',
+        replace: 'Promise.resolve(claim.early ?? readCommittedOffsets(claim, partitions, ended))',
       },
     ],
   },
@@ -357,9 +357,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'the larger offset wins',
     searchFrom: 25,
     rule: 'only processed messages are committed',
-    edits: [
-      { file: COPIES, find: '=> positionOf(row, row.zookeeper)', replace: '=> positionOf(row, row.both)' },
-    ],
+    edits: [{ file: COPIES, find: '=> entryOf(row, row.zookeeper)', replace: '=> entryOf(row, row.both)' }],
   },
   {
     name: 'phase metadata not erased',

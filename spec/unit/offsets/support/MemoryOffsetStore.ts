@@ -1,15 +1,15 @@
-import type { StoredPosition } from '../../../../lib/cluster/TopicIdentity';
+import type { CommittedOffset } from '../../../../lib/cluster/TopicIdentity';
 import type { ConnectorError } from '../../../../lib/common/errors';
 import { keyOf } from '../../../../lib/common/partitionNames';
 import type { NextOffset, TopicPartition } from '../../../../lib/common/types';
 import { NO_EPOCH } from '../../../../lib/kafka/protocol/leaderEpoch';
-import type { OffsetStore, StoredPositions, WriteOptions } from '../../../../lib/offsets/OffsetStore';
+import type { OffsetStore, CommittedOffsets, WriteOptions } from '../../../../lib/offsets/OffsetStore';
 
-export function withoutEpoch(nextOffset: number): StoredPosition {
+export function withoutEpoch(nextOffset: number): CommittedOffset {
   return { nextOffset, leaderEpoch: NO_EPOCH };
 }
 
-/** Stores positions in memory. Writes can be delayed and made to fail. */
+/** Stores committed in memory. Writes can be delayed and made to fail. */
 export class MemoryOffsetStore implements OffsetStore {
   forgets = false;
   readonly stored = new Map<string, number | ConnectorError>();
@@ -24,25 +24,25 @@ export class MemoryOffsetStore implements OffsetStore {
   isClosed = false;
   #gate: Promise<void> = Promise.resolve();
 
-  read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
+  read(partitions: readonly TopicPartition[]): Promise<CommittedOffsets> {
     if (this.rejection !== null) return Promise.reject(this.rejection);
-    const positionOf = (key: string): StoredPosition | null | ConnectorError => {
+    const committedOffsetOf = (key: string): CommittedOffset | null | ConnectorError => {
       const stored = this.stored.get(key) ?? null;
       return typeof stored === 'number' ? withoutEpoch(stored) : stored;
     };
-    return Promise.resolve(new Map(partitions.map(keyOf).map((key) => [key, positionOf(key)])));
+    return Promise.resolve(new Map(partitions.map(keyOf).map((key) => [key, committedOffsetOf(key)])));
   }
 
   async write(
-    positions: readonly NextOffset[],
+    toCommit: readonly NextOffset[],
     options: WriteOptions,
   ): Promise<ReadonlyMap<string, ConnectorError>> {
     this.calls.push(options);
-    for (const at of positions) this.writes.push(`${keyOf(at)}=${at.nextOffset}`);
+    for (const at of toCommit) this.writes.push(`${keyOf(at)}=${at.nextOffset}`);
     await this.#gate;
     if (this.rejection !== null) throw this.rejection;
     const errors = new Map<string, ConnectorError>();
-    for (const at of positions) {
+    for (const at of toCommit) {
       const key = keyOf(at);
       const failure = this.failing.get(key);
       if (failure === undefined) this.stored.set(key, at.nextOffset);

@@ -71,7 +71,7 @@ export const ONCE = { retryOnFailure: false };
 export const AGAIN = { retryOnFailure: true };
 
 /** Positions, such as `['t/0', 5]`. */
-export function positions(...ats: readonly (readonly [key: string, nextOffset: number])[]): NextOffset[] {
+export function toCommit(...ats: readonly (readonly [key: string, nextOffset: number])[]): NextOffset[] {
   return ats.map(([key, nextOffset]) => {
     const [topic = '', partition = ''] = key.split('/');
     return { topic, partition: Number(partition), nextOffset };

@@ -1,9 +1,9 @@
-import type { StoredPosition } from '../../cluster/TopicIdentity';
+import type { CommittedOffset } from '../../cluster/TopicIdentity';
 import type { ConnectorError } from '../../common/errors';
 import { keyOf } from '../../common/partitionNames';
 import type { TopicPartition } from '../../common/types';
 import { wrongArguments } from '../../common/wrongArguments';
-import type { OffsetStore, StoredPositions } from '../../offsets/OffsetStore';
+import type { OffsetStore, CommittedOffsets } from '../../offsets/OffsetStore';
 import type { LogHistory } from '../../stream/partition/LogHistory';
 import type { PartitionTopicInfo } from '../../stream/partition/PartitionTopicInfo';
 
@@ -21,7 +21,7 @@ interface KeptPosition {
  * That happens when a topic only seemed to be deleted. For example, a topic filter does not see a topic while the
  * client lacks Describe permission for it.
  */
-export class UnstoredPositions implements OffsetStore {
+export class NoGroupOffsetStore implements OffsetStore {
   readonly forgets = false;
   /** The positions of released partitions, by {@link keyOf}. */
   readonly #positions = new Map<string, KeptPosition>();
@@ -49,9 +49,9 @@ export class UnstoredPositions implements OffsetStore {
     for (const at of partitions) this.#positions.delete(keyOf(at));
   }
 
-  read(partitions: readonly TopicPartition[]): Promise<StoredPositions> {
+  read(partitions: readonly TopicPartition[]): Promise<CommittedOffsets> {
     return Promise.resolve(
-      new Map(partitions.map(keyOf).map((key) => [key, positionOf(this.#positions.get(key))])),
+      new Map(partitions.map(keyOf).map((key) => [key, committedOffsetOf(this.#positions.get(key))])),
     );
   }
 
@@ -64,7 +64,7 @@ export class UnstoredPositions implements OffsetStore {
   }
 }
 
-function positionOf(kept: KeptPosition | undefined): StoredPosition | null {
+function committedOffsetOf(kept: KeptPosition | undefined): CommittedOffset | null {
   if (kept === undefined) return null;
   const { nextOffset, history } = kept;
   return { nextOffset, leaderEpoch: history.epochBefore(nextOffset), topic: history.topic };

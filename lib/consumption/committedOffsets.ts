@@ -5,7 +5,7 @@ import { keyOf, namesOf } from '../common/partitionNames';
 import type { TopicPartition } from '../common/types';
 import type { Context } from '../config/Context';
 import { WARN_AFTER_MS } from '../fetch/StalledPartitions';
-import { isPending, isPosition, isTemporary, type StoredPositions } from '../offsets/OffsetStore';
+import { isPending, isCommittedOffset, isTemporary, type CommittedOffsets } from '../offsets/OffsetStore';
 import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo';
 import type { Claim } from './Claim';
 
@@ -25,18 +25,19 @@ type Source = Pick<Claim, 'store' | 'cluster'>;
  * A member that has not noticed a recreation yet tags the new topic's offset as an old one. It then starts at the first
  * message, and repeats what other members have read.
  */
-export async function readPositions(
+export async function readCommittedOffsets(
   { store, cluster }: Source,
   partitions: readonly TopicPartition[],
   signal: AbortSignal,
-): Promise<StoredPositions> {
+): Promise<CommittedOffsets> {
   const topics = await cluster.beginReading(new Set(partitions.map(({ topic }) => topic)));
-  const positions = new Map(await store.read(partitions, signal));
+  const committed = new Map(await store.read(partitions, signal));
   for (const at of partitions) {
-    const stored = positions.get(keyOf(at));
-    if (isPosition(stored)) positions.set(keyOf(at), { topic: topics.get(at.topic) ?? null, ...stored });
+    const stored = committed.get(keyOf(at));
+    if (isCommittedOffset(stored))
+      committed.set(keyOf(at), { topic: topics.get(at.topic) ?? null, ...stored });
   }
-  return positions;
+  return committed;
 }
 
 /**
@@ -48,7 +49,7 @@ export async function readPositions(
  *
  * @param onPosition - called when one of the waiting partitions can be fetched
  */
-export async function readPendingPositions(
+export async function readPendingOffsets(
   { logger, signal }: Pick<Context, 'logger' | 'signal'>,
   partitions: readonly PartitionTopicInfo[],
   source: Source,
@@ -87,12 +88,12 @@ export async function readPendingPositions(
     }
     await delay(waiting.length > 0 ? backoff(retries, BACKOFF) : REFUSED_PAUSE_MS, signal);
     pending = pending.filter(isOpen);
-    const positions =
-      pending.length === 0 ? null : await readPositions(source, pending, signal).catch(() => null);
+    const committed =
+      pending.length === 0 ? null : await readCommittedOffsets(source, pending, signal).catch(() => null);
     pending = pending.filter(isOpen);
     for (const partition of pending) {
-      const position = positions?.get(keyOf(partition));
-      if (position !== undefined) partition.startAt(position);
+      const stored = committed?.get(keyOf(partition));
+      if (stored !== undefined) partition.startAt(stored);
       if (partition.failure === null) onPosition();
     }
   }

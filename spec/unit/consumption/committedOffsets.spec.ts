@@ -1,6 +1,6 @@
 import { ConnectorError } from '../../../lib/common/errors';
 import { silentLogger } from '../../../lib/common/logger';
-import { readPendingPositions } from '../../../lib/consumption/storedPositions';
+import { readPendingOffsets } from '../../../lib/consumption/committedOffsets';
 import { waitFor } from '../../support/waitFor';
 import { pass, withFakeTimers } from '../cluster/support/parts';
 import { MemberUnderTest } from '../fetch/support/MemberUnderTest';
@@ -11,7 +11,7 @@ import { infoOf, queueOf } from '../stream/support/parts';
 
 const noRight = new ConnectorError('BROKER_ERROR', 'the client needs Read permission', { brokerCode: 29 });
 
-it('if the client may not read the stored position of a partition, its stream gets an error, the others continue, and it starts there once the permission is granted', async () => {
+it('if the client may not read the committed offset of a partition, its stream gets an error, the others continue, and it starts there once the permission is granted', async () => {
   await using broker = await ScriptedBroker.start();
   broker.produce('orders', 0, 'a', 'b', 'c');
   broker.produce('orders', 1, 'd');
@@ -28,7 +28,7 @@ it('if the client may not read the stored position of a partition, its stream ge
   await waitFor(() => got.length === 1, { description: 'the other partition' });
   expect(got).toEqual(['1@0']);
   store.stored.set('orders/0', 1);
-  await waitFor(() => got.length === 3, { description: 'the messages behind the stored position' });
+  await waitFor(() => got.length === 3, { description: 'the messages behind the committed offset' });
   expect(got).toEqual(['1@0', '0@1', '0@2']);
   member.stream.close();
   await going;
@@ -48,7 +48,7 @@ describe.each([
     store.stored.set('orders/0', error);
     const [warn, onPosition, stopping] = [jest.fn(), jest.fn(), new AbortController()];
     const logger = { ...silentLogger, warn };
-    const done = readPendingPositions(
+    const done = readPendingOffsets(
       { logger, signal: stopping.signal },
       [info],
       { store, cluster: clusterOf([]) },

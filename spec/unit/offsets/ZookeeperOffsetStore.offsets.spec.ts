@@ -13,7 +13,7 @@ function make(): { fake: FakeSession; store: ZookeeperOffsetStore } {
   return { fake, ...zookeeperStore(fake) };
 }
 
-describe('a stored position', () => {
+describe('a committed offset', () => {
   it('of 0 is not mistaken for a missing one', async () => {
     const { store } = make();
     await store.write([{ ...at, nextOffset: 0 }]);
@@ -31,7 +31,7 @@ describe('a stored position', () => {
   });
 });
 
-it('reading no positions sends no request', async () => {
+it('reading no offsets sends no request', async () => {
   const { fake, store } = make();
   expect(await store.read([], signal)).toEqual(new Map());
   expect(fake.asked).toEqual([]);
