@@ -208,7 +208,7 @@ describe.each(['1.1.1', '2.8.2', '3.9.1'])('record batches of Kafka %s', (kafka)
         } catch (error) {
           if (!ConnectorError.is(error)) throw error;
           errors.push(error);
-          await member.positions.seek({ ...member.at(1), nextOffset: error.context.nextOffset ?? -1 });
+          await member.controls.seek({ ...member.at(1), nextOffset: error.context.nextOffset ?? -1 });
         }
       }
       expect(got.sort()).toEqual(['1@0', '1@1', '1@5', '2@0']);

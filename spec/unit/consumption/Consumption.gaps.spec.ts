@@ -37,9 +37,9 @@ describe('manual commits followed by transaction markers or aborted messages', (
       await member.claim([0]);
       const { stream } = member;
       const options = { until: 'end' } as const;
-      const commitBatch = (batch: MessageBatch): Promise<void> => member.positions.commitExactly([batch]);
+      const commitBatch = (batch: MessageBatch): Promise<void> => member.controls.commitExactly([batch]);
       const commit = ({ offset }: { offset: number }): Promise<void> =>
-        member.positions.commitExactly([{ ...member.at(0), nextOffset: offset + 1 }]);
+        member.controls.commitExactly([{ ...member.at(0), nextOffset: offset + 1 }]);
       if (loop === 'batches') for await (const batch of stream.batches(options)) await commitBatch(batch);
       if (loop === 'messages') for await (const message of stream.messages(options)) await commit(message);
       if (loop === 'forEachBatch') await stream.forEachBatch(commitBatch, options);
@@ -66,7 +66,7 @@ describe('manual commits followed by transaction markers or aborted messages', (
     await member.claim([0]);
     if (committed !== null) {
       await reader.until(2);
-      await member.positions.commitExactly([{ ...member.at(0), nextOffset: committed }]);
+      await member.controls.commitExactly([{ ...member.at(0), nextOffset: committed }]);
     }
     end(broker, 'commit');
     await until('the marker to be passed', () => consumption.ownedPartitions()[0]?.nextOffset === 3);
@@ -83,7 +83,7 @@ it('a replay commits nothing if only a transaction marker lies between its end a
   const { consumption, store } = member;
   store.stored.set('orders/0', 3);
   await member.claim([0]);
-  await member.positions.seek({ ...member.at(0), nextOffset: 0 });
+  await member.controls.seek({ ...member.at(0), nextOffset: 0 });
   const batches = member.stream.batches();
   await batches.next();
   const stopping = consumption.stop(consumption.partitions);

@@ -85,7 +85,7 @@ describe('queued.max.bytes', () => {
     fill(broker);
     await member.claim(PARTITIONS);
     await untilFull(member);
-    member.positions.pause([member.at(0), member.at(1)]);
+    member.controls.pause([member.at(0), member.at(1)]);
     const [stuck, ending] = [gate(), new AbortController()];
     const got: string[] = [];
     const loop = member.stream.forEach(
@@ -153,7 +153,7 @@ describe('queued.max.bytes', () => {
     broker.log('orders', 0).appendRaw(200, damaged(entry({ offset: 200 }), CRC_AT));
     await member.claim([0], [1]);
     await untilFull(member);
-    await member.positions.seek({ ...member.at(1), nextOffset: VALUES.length });
+    await member.controls.seek({ ...member.at(1), nextOffset: VALUES.length });
     await expect(read(member.stream, Infinity)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
     await until('that nothing is held', () => heldBy(member).every((bytes) => bytes === 0));
   });

@@ -34,7 +34,7 @@ describe('Consumption, commits', () => {
     member.store.stored.set('orders/0', 0);
     await member.claim([0]);
     const open = member.store.block();
-    const commit = member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
+    const commit = member.controls.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
     const release = member.consumption.release(member.consumption.partitions);
     expect(await isPending(release)).toBe(true);
     open();
@@ -54,16 +54,16 @@ describe('Consumption, commits', () => {
     await member.stream.commitOffsets();
     expect(store.stored.get('orders/0')).toBe(3);
     await consumption.automaticCommits.storeProcessed(consumption.partitions, { retryOnFailure: false }); // positions never go back
-    await member.positions.commitExactly([
+    await member.controls.commitExactly([
       { ...member.at(0), nextOffset: 5 },
       { ...member.at(0), nextOffset: 4 },
     ]);
     expect(store.writes).toEqual(['orders/0=0', 'orders/0=2', 'orders/0=3', 'orders/0=4']);
-    await expect(member.positions.commitExactly([{ ...member.at(1), nextOffset: 1 }])).rejects.toMatchObject({
+    await expect(member.controls.commitExactly([{ ...member.at(1), nextOffset: 1 }])).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
     for (const nextOffset of [-1, 1.5, Number.NaN, 2 ** 53]) {
-      await expect(member.positions.commitExactly([{ ...member.at(0), nextOffset }])).rejects.toMatchObject({
+      await expect(member.controls.commitExactly([{ ...member.at(0), nextOffset }])).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
         message: expect.stringMatching(`^commitOffsets.*orders/0.*not ${nextOffset} `) as string,
       });
@@ -97,12 +97,12 @@ describe('Consumption, commits', () => {
     const [first, second] = member.streams.map((stream) => new Reader(stream)) as [Reader, Reader];
     await member.claim([0], []);
     await first.until(10);
-    await member.positions.commitAll();
-    await member.positions.seek({ ...member.at(0), nextOffset: 4 });
+    await member.controls.commitAll();
+    await member.controls.seek({ ...member.at(0), nextOffset: 4 });
     await member.rebalance([], [0]);
     await second.until(6);
     expect(second.seen).toEqual(range(0, 4, 9));
-    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 6 }]);
+    await member.controls.commitExactly([{ ...member.at(0), nextOffset: 6 }]);
     expect(member.store.stored.get('orders/0')).toBe(6);
   });
 });
@@ -115,7 +115,7 @@ describe('Consumption, pause and seek', () => {
     const readers = member.streams.map((stream) => new Reader(stream)) as [Reader, Reader];
     await member.claim([0, 1], []);
     await readers[0].until(5);
-    member.positions.pause([member.at(0)]);
+    member.controls.pause([member.at(0)]);
     broker.produce('orders', 0, 'd');
     broker.produce('orders', 1, 'd');
     await readers[0].until(6);
@@ -132,7 +132,7 @@ describe('Consumption, pause and seek', () => {
       highWatermark: -1,
       paused: true,
     });
-    member.positions.resume([member.at(0)]);
+    member.controls.resume([member.at(0)]);
     await readers[1].until(1);
     expect(readers[1].seen).toEqual(['0@3']);
   });
@@ -144,8 +144,8 @@ describe('Consumption, pause and seek', () => {
     const reader = new Reader(member.stream);
     const flip = (): void => {
       try {
-        member.positions.pause([member.at(0)]);
-        member.positions.resume([member.at(0)]);
+        member.controls.pause([member.at(0)]);
+        member.controls.resume([member.at(0)]);
       } catch (error) {
         // Between two claims nothing is owned.
         if (!ConnectorError.is(error) || error.code !== 'NOT_OWNED') throw error;
@@ -172,7 +172,7 @@ describe('Consumption, pause and seek', () => {
     const loop = member.stream.messages();
     await loop.next();
     await until('a full queue', () => member.stream.queue.size === 2);
-    member.positions.pause([member.at(0)]);
+    member.controls.pause([member.at(0)]);
     broker.produce('orders', 1, ...values(3));
     const offsets: unknown[] = [];
     for (let count = 0; count < 3; count += 1) {
@@ -180,7 +180,7 @@ describe('Consumption, pause and seek', () => {
       offsets.push(`${value.partition}@${value.offset}`);
     }
     expect(offsets).toEqual(range(1, 0, 2));
-    member.positions.resume([member.at(0)]);
+    member.controls.resume([member.at(0)]);
     expect(await loop.next()).toMatchObject({ value: { partition: 0, offset: 1 } });
     await loop.return?.();
   });
@@ -198,15 +198,15 @@ describe('Consumption, pause and seek', () => {
     expect(
       await isPending(until('no fetch', () => broker.fetches.length > before).catch(() => undefined)),
     ).toBe(true);
-    await member.positions.seek({ ...member.at(0), nextOffset: 20 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 20 });
     expect(await isPending(Promise.resolve())).toBe(false); // the application is slow
     expect(await loop.next()).toMatchObject({ value: { offset: 20 } });
-    await member.positions.seek({ ...member.at(0), nextOffset: 'smallest' });
+    await member.controls.seek({ ...member.at(0), nextOffset: 'smallest' });
     expect(await loop.next()).toMatchObject({ value: { offset: 0 } });
-    await member.positions.seek({ ...member.at(0), nextOffset: 'largest' });
+    await member.controls.seek({ ...member.at(0), nextOffset: 'largest' });
     broker.produce('orders', 0, 'new');
     expect(await loop.next()).toMatchObject({ value: { offset: 30 } });
-    await member.positions.seek({ ...member.at(0), nextOffset: 10 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 10 });
     await member.release(); // the message being processed, which the seek has made stale
     expect(member.store.stored.get('orders/0')).toBe(10);
     await loop.return?.();
@@ -219,9 +219,9 @@ describe('Consumption, pause and seek', () => {
     const loop = member.stream.messages();
     await loop.next();
     const released = member.release();
-    await member.positions.seek({ ...member.at(0), nextOffset: 7 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 7 });
     await released;
-    await expect(member.positions.seek({ ...member.at(0), nextOffset: 3 })).rejects.toMatchObject({
+    await expect(member.controls.seek({ ...member.at(0), nextOffset: 3 })).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
     expect(member.store.stored.get('orders/0')).toBe(7);
@@ -236,7 +236,7 @@ describe('Consumption, pause and seek', () => {
     await using member = new MemberUnderTest(clusterOf([broker]));
     member.store.stored.set('orders/0', 5);
     await member.claim([0]);
-    const sought = member.positions.seek({ ...member.at(0), nextOffset: 'smallest' });
+    const sought = member.controls.seek({ ...member.at(0), nextOffset: 'smallest' });
     member.attempt = member.rebalance([0]);
     await Promise.all([sought, member.attempt]);
     expect(await member.stream.messages().next()).toMatchObject({ value: { offset: 0 } });
@@ -254,17 +254,17 @@ describe('Consumption, pause and seek', () => {
       new Date('x'),
       null as unknown as number,
     ]) {
-      await expect(member.positions.seek({ ...member.at(0), nextOffset: to })).rejects.toMatchObject({
+      await expect(member.controls.seek({ ...member.at(0), nextOffset: to })).rejects.toMatchObject({
         code: 'OFFSET_INVALID',
         message: expect.stringMatching(
           /^seek: nextOffset of orders\/0 must be a whole number from 0 to 2\^53 - 1, a Date, "smallest" .* "largest" .*, not /,
         ) as string,
       });
     }
-    await expect(member.positions.seek({ ...member.at(1), nextOffset: 0 })).rejects.toMatchObject({
+    await expect(member.controls.seek({ ...member.at(1), nextOffset: 0 })).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
-    expect(() => member.positions.pause([member.at(0), member.at(1)])).toThrow(ConnectorError);
+    expect(() => member.controls.pause([member.at(0), member.at(1)])).toThrow(ConnectorError);
     expect(member.consumption.ownedPartitions()).toMatchObject([{ paused: false }]);
   });
 
@@ -272,9 +272,9 @@ describe('Consumption, pause and seek', () => {
     await using broker = await brokerWith(2, 2);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await member.claim([0, 1]);
-    member.positions.pause([member.at(0)]);
+    member.controls.pause([member.at(0)]);
     await member.rebalance([1]);
-    member.positions.resume([member.at(0), member.at(1)]);
+    member.controls.resume([member.at(0), member.at(1)]);
     await member.rebalance([0, 1]);
     expect(member.consumption.ownedPartitions().map(({ paused }) => paused)).toEqual([false, false]);
   });
@@ -298,7 +298,7 @@ describe('Consumption, stopped partitions', () => {
     expect(reader.seen).toEqual(range(1, 0, 2));
     const [error] = reader.errors;
     expect(error).toMatchObject({ code: 'MESSAGE_CORRUPT', context: { partition: 0, nextOffset: 1 } });
-    await member.positions.seek({ ...member.at(0), nextOffset: 1 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 1 });
     await reader.until(13);
     expect(reader.seen.slice(3)).toEqual(range(0, 1, 10));
     expect(reader.errors).toHaveLength(1);
@@ -330,7 +330,7 @@ describe('Consumption, stopped partitions', () => {
     await member.rebalance([0, 1]);
     await until('two errors', () => reader.errors.length === 2);
     expect(reader.errors).toMatchObject([{ code: 'OFFSET_INVALID' }, { code: 'OFFSET_INVALID' }]);
-    await member.positions.seek({ ...member.at(0), nextOffset: 1 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 1 });
     await reader.until(5);
     expect(reader.seen).toEqual([...range(1, 0, 2), ...range(0, 1, 2)]);
     await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, {

@@ -23,7 +23,7 @@ describe('Consumption, in a rebalance of only some partitions,', () => {
     expect(Object.fromEntries(member.store.stored)).toEqual({ 'orders/0': 0, 'orders/1': 3 });
     expect(member.recorded).toContainEqual(['partitions:released', { partitions: [...moved] }]);
     expect(consumption.ownedPartitions()).toMatchObject([member.at(0)]);
-    await expect(member.positions.commitExactly([{ ...member.at(1), nextOffset: 4 }])).rejects.toMatchObject({
+    await expect(member.controls.commitExactly([{ ...member.at(1), nextOffset: 4 }])).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
     expect(reader.seen.slice(6)).toEqual(['0@3']);

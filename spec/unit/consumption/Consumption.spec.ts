@@ -16,7 +16,7 @@ describe('Consumption, between two claims', () => {
     store.stored.set('orders/0', 1);
     await member.claim([0]);
     await consumption.stop(consumption.partitions);
-    await member.positions.seek({ ...member.at(0), nextOffset: 3 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 3 });
     // This is the first step of a commit that can use the session.
     jest.spyOn(cluster, 'confirmTopics').mockImplementationOnce(() => {
       consumption.abandon();
@@ -69,7 +69,7 @@ describe('Consumption, between two claims', () => {
     const reader = new Reader(member.stream);
     await member.claim([0]);
     await reader.until(10);
-    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    await member.controls.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     member.token = { watched: Symbol('next'), othersInTopic: null };
     await member.rebalance([0]);
     await reader.until(16);
@@ -85,7 +85,7 @@ describe('Consumption, between two claims', () => {
     member.store.stored.set('orders/0', 0);
     await member.claim([0]);
     await reader.until(10);
-    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    await member.controls.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     member.store.stored.clear();
     member.token = { watched: Symbol('next'), othersInTopic: null };
     await member.rebalance([0]);
@@ -102,7 +102,7 @@ describe('Consumption, between two claims', () => {
     await member.claim([0]);
     await reader.until(10);
     member.store.failing.set('orders/0', new ConnectorError('BROKER_UNREACHABLE', 'no response'));
-    const commit = member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    const commit = member.controls.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     await expect(commit).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
     member.store.stored.set('orders/0', 4);
     await member.rebalance([0]);
@@ -269,14 +269,14 @@ describe('Consumption, stopping', () => {
     await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, {
       retryOnFailure: false,
     });
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     expect(member.store.stored).toEqual(
       new Map([
         ['orders/0', 2],
         ['orders/1', 5],
       ]),
     );
-    await expect(member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }])).rejects.toMatchObject({
+    await expect(member.controls.commitExactly([{ ...member.at(0), nextOffset: 3 }])).rejects.toMatchObject({
       code: 'NOT_OWNED',
     });
   });
@@ -327,7 +327,7 @@ describe('Consumption, stopping', () => {
     await member.consumption.automaticCommits.storeProcessed(member.consumption.partitions, {
       retryOnFailure: false,
     });
-    await expect(member.positions.commitAll()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
+    await expect(member.controls.commitAll()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
     expect([member.store.writes, member.consumption.ownedPartitions()]).toEqual([[], []]);
     expect(member.recorded.map(([event]) => event)).toEqual(['partitions:lost']);
     await member.rebalance([0]);

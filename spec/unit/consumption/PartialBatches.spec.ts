@@ -9,7 +9,7 @@ type Work = (
 ) => Promise<unknown>;
 
 const commit = (member: MemberUnderTest, partition: number, nextOffset: number): Promise<void> =>
-  member.positions.commitExactly([{ ...member.at(partition), nextOffset }]);
+  member.controls.commitExactly([{ ...member.at(partition), nextOffset }]);
 
 /** Reads two partitions in batches of five, with an automatic commit at the start and the end of each. */
 async function warningsOf(work: Work): Promise<string[]> {
@@ -41,11 +41,11 @@ describe('the warning about a batch that was left early', () => {
 
   it.each<[string, Work]>([
     ['an exact commit of its end', (member, { partition, end }) => commit(member, partition, end)],
-    ['a commit of all delivered messages', ({ positions }) => positions.commitAll()],
+    ['a commit of all delivered messages', ({ controls }) => controls.commitAll()],
     ['a commit of the stream', ({ stream }) => stream.commitOffsets()],
     [
       'a seek',
-      (member, { partition, end }) => member.positions.seek({ ...member.at(partition), nextOffset: end }),
+      (member, { partition, end }) => member.controls.seek({ ...member.at(partition), nextOffset: end }),
     ],
   ])('is not logged if the handler ends with %s', async (_, finish) => {
     const warnings = await warningsOf(async (member, batch) => {

@@ -145,7 +145,7 @@ describe('with manual commits, a stored offset', () => {
     coordinator.fate = (name) => {
       // The first read only finds out what is due.
       if (name === 'OffsetFetch' && ++reads === 2)
-        committing = member.positions.commitExactly([{ ...member.at(0), nextOffset: 1 }]);
+        committing = member.controls.commitExactly([{ ...member.at(0), nextOffset: 1 }]);
       return 'respond';
     };
     await member.consumption.automaticCommits.renewals.renewQuiet();
@@ -156,7 +156,7 @@ describe('with manual commits, a stored offset', () => {
   it('is not renewed by a connector without a group until that connector has committed', async () => {
     await using scene = await sceneOn('2.5', { 'group.membership': 'none' });
     expect(await scene.rounds(2)).toEqual([]);
-    await scene.member.positions.commitExactly([{ ...scene.member.at(0), nextOffset: 1 }]);
+    await scene.member.controls.commitExactly([{ ...scene.member.at(0), nextOffset: 1 }]);
     scene.stored.offset = 1;
     expect(await scene.rounds(2)).toEqual([1, 1]);
   });

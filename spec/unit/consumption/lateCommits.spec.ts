@@ -40,7 +40,7 @@ describe('connector.commitOffsets() during a for await loop', () => {
   it('stores the processed messages, and the current one when the loop advances, but no later one', async () => {
     await member.claim([0]);
     const loop = await loopAt(2);
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     expect(await writes()).toEqual(['orders/0=2']);
     await loop.next();
     await loop.next();
@@ -49,14 +49,14 @@ describe('connector.commitOffsets() during a for await loop', () => {
 
   it('stores every message with one write each if the body commits after each', async () => {
     await member.claim([0]);
-    for await (const _ of member.stream.messages({ until: 'end' })) await member.positions.commitAll();
+    for await (const _ of member.stream.messages({ until: 'end' })) await member.controls.commitAll();
     expect(await writes()).toEqual([1, 2, 3, 4, 5].map((offset) => `orders/0=${offset}`));
   });
 
   it("stores another stream's message only when that stream advances", async () => {
     await member.claim([0], [1]);
     const [first, second] = [await loopAt(0), await loopAt(0, 1)];
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     await first.next();
     expect(await writes()).toEqual(['orders/0=1']);
     await second.next();
@@ -65,10 +65,10 @@ describe('connector.commitOffsets() during a for await loop', () => {
 
   it("does not store a seek of the stream's other partition with the late commit", async () => {
     await member.claim([0, 1]);
-    member.positions.pause([member.at(1)]);
+    member.controls.pause([member.at(1)]);
     const loop = await loopAt(0);
-    await member.positions.commitAll();
-    await member.positions.seek({ ...member.at(1), nextOffset: 4 });
+    await member.controls.commitAll();
+    await member.controls.seek({ ...member.at(1), nextOffset: 4 });
     await loop.next();
     expect(await writes()).toEqual(['orders/0=1']);
   });
@@ -76,8 +76,8 @@ describe('connector.commitOffsets() during a for await loop', () => {
   it('drops the late commit after a seek', async () => {
     await member.claim([0]);
     const loop = await loopAt(1);
-    await member.positions.commitAll();
-    await member.positions.seek({ ...member.at(0), nextOffset: 4 });
+    await member.controls.commitAll();
+    await member.controls.seek({ ...member.at(0), nextOffset: 4 });
     await loop.next();
     expect(await writes()).toEqual(['orders/0=1']);
   });
@@ -85,9 +85,9 @@ describe('connector.commitOffsets() during a for await loop', () => {
   it('drops the late commit if the loop is left, and does not store that message afterwards', async () => {
     await member.claim([0]);
     const loop = await loopAt(1);
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     await loop.return?.();
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     await loopAt(1);
     // The second call is outside any loop, so it renews the unchanged offset.
     expect(await writes()).toEqual(['orders/0=1', 'orders/0=1']);
@@ -98,7 +98,7 @@ describe('connector.commitOffsets() during a for await loop', () => {
     const loop = await loopAt(0);
     const released = member.release();
     await until('the drain', () => member.stream.inProgress?.partition.isDraining);
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     void loop.next();
     await released;
     expect(member.store.stored.get('orders/0')).toBe(1);
@@ -107,21 +107,21 @@ describe('connector.commitOffsets() during a for await loop', () => {
   it('does not complain about a batch of which the application has committed a part', async () => {
     await member.claim([0]);
     await member.stream.batches().next();
-    await member.positions.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
-    await member.positions.commitAll();
+    await member.controls.commitExactly([{ ...member.at(0), nextOffset: 3 }]);
+    await member.controls.commitAll();
     expect([await writes(), member.warnings]).toEqual([['orders/0=3'], []]);
   });
 
   it('warns if the late commit fails, and the next call tries again', async () => {
     await member.claim([0]);
     const loop = await loopAt(0);
-    await member.positions.commitAll();
+    await member.controls.commitAll();
     member.store.failing.set('orders/0', new ConnectorError('BROKER_ERROR', 'refused'));
     await loop.next();
     await until('the warning', () => member.warnings.length > 0);
     expect(member.warnings).toEqual([
       expect.stringContaining('at offset 0 of orders/0, which was in progress'),
     ]);
-    await expect(member.positions.commitAll()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
+    await expect(member.controls.commitAll()).rejects.toMatchObject({ code: 'COMMIT_FAILED' });
   });
 });

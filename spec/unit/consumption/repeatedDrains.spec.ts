@@ -16,7 +16,7 @@ describe('a message that has outlasted a drain', () => {
       const loop = member.stream.messages();
       await loop.next();
       if (how === 'the stream') await member.stream.commitOffsets();
-      else await member.positions.commitExactly([{ ...member.at(0), nextOffset: 1 }]);
+      else await member.controls.commitExactly([{ ...member.at(0), nextOffset: 1 }]);
       expect(await waitsInDrain(member)).toBe(true);
       await member.rebalance([0]);
       expect(await waitsInDrain(member)).toBe(false);

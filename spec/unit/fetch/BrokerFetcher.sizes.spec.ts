@@ -113,7 +113,7 @@ async function readPast(
       if (!ConnectorError.is(error)) throw error;
       errors.push(error);
       const { partition = -1, nextOffset = -1 } = error.context;
-      await member.positions.seek({ ...member.at(partition), nextOffset: nextOffset });
+      await member.controls.seek({ ...member.at(partition), nextOffset: nextOffset });
     }
   }
   return { got, errors };

@@ -100,7 +100,7 @@ describe('a seek past the end of the log', () => {
     await using broker = await brokerWith(3);
     await using member = new MemberUnderTest(clusterOf([broker]));
     await readAtEnd(member);
-    await member.positions.seek(BEYOND);
+    await member.controls.seek(BEYOND);
     expect(await resetOf(member)).toMatchObject({ from: 9, to: 3 });
   });
 
@@ -109,7 +109,7 @@ describe('a seek past the end of the log', () => {
     const settings = { 'auto.offset.reset': 'none' } as const;
     await using member = new MemberUnderTest(clusterOf([broker]), { settings });
     await readAtEnd(member);
-    await member.positions.seek(BEYOND);
+    await member.controls.seek(BEYOND);
     expect(
       await waitFor(() => member.consumption.claimed.get(BEYOND)?.failure, { description: 'the failure' }),
     ).toMatchObject({ code: 'OFFSET_OUT_OF_RANGE', context: { offset: 9, nextOffset: 3 } });
@@ -120,7 +120,7 @@ describe('a seek past the end of the log', () => {
     const beforeStartingFetchers = jest.fn();
     await using member = new MemberUnderTest(clusterOf([broker]), { listener: { beforeStartingFetchers } });
     await readAtEnd(member);
-    beforeStartingFetchers.mockImplementation(() => member.positions.seek(BEYOND));
+    beforeStartingFetchers.mockImplementation(() => member.controls.seek(BEYOND));
     await member.rebalance([0]);
     expect(await resetOf(member)).toMatchObject({ from: 9, to: 0 });
   });
@@ -130,7 +130,7 @@ describe('a seek past the end of the log', () => {
     await using member = new MemberUnderTest(clusterOf([broker]));
     await readAtEnd(member);
     member.consumption.claimed.get(BEYOND)?.setPaused(true);
-    await member.positions.seek(BEYOND);
+    await member.controls.seek(BEYOND);
     broker.log('orders', 0).end = 9;
     member.consumption.claimed.get(BEYOND)?.setPaused(false);
     const isAtNine = ({ partitions: [at] }: ScriptedBroker['fetches'][number]): boolean => at?.offset === 9;

@@ -77,7 +77,7 @@ describe('after a loop was left', () => {
       await using scene = await setUp();
       const { member } = scene;
       for await (const batch of member.stream.batches({ maxMessages: 4 })) {
-        if (committed !== null) await member.positions.commitExactly([{ ...batch, nextOffset: committed }]);
+        if (committed !== null) await member.controls.commitExactly([{ ...batch, nextOffset: committed }]);
         break;
       }
       expect(await restOf(member.stream)).toEqual(rest);
@@ -98,7 +98,7 @@ describe('after a loop was left', () => {
     await using scene = await setUp();
     const { member } = scene;
     await takeOne(member.stream);
-    await member.positions.seek({ ...member.at(0), nextOffset: 4 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 4 });
     expect([await restOf(member.stream), member.warnings]).toEqual([[4, 5], []]);
   });
 
@@ -107,7 +107,7 @@ describe('after a loop was left', () => {
     const { member } = scene;
     const loop = member.stream.batches({ maxMessages: 4 });
     await loop.next();
-    const committing = member.positions.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
+    const committing = member.controls.commitExactly([{ ...member.at(0), nextOffset: 4 }]);
     void loop.return?.();
     const repeated = member.stream.messages().next();
     await committing;

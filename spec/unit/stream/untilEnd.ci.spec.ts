@@ -104,13 +104,13 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     const all = [0, 1, 2, 3].map((partition) => member.at(partition));
     for (const { partition } of all) member.store.stored.set(`orders/${partition}`, 0);
     await member.claim([0, 1, 2, 3]);
-    member.positions.pause(all);
+    member.controls.pause(all);
     const seen = readAll(member);
     await until('the ends are known', () =>
       member.stream.queue.partitions.every(({ endOffset }) => ![END_UNKNOWN, NO_END].includes(endOffset)),
     );
     for (const { partition } of all) broker.produce('orders', partition, 'later');
-    member.positions.resume(all);
+    member.controls.resume(all);
     expect(await seen).toEqual(['0@0', '1@0', '2@0', ...range(3, 0, 6)]);
     expect(await readAll(member)).toEqual(['0@3', '1@1', '2@1', '3@7']);
   });
@@ -131,11 +131,11 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     await using member = new MemberUnderTest(clusterOf([broker]));
     member.store.stored.set('orders/0', 0);
     await member.claim([0]);
-    member.positions.pause([member.at(0)]);
+    member.controls.pause([member.at(0)]);
     const seen = readAll(member);
     await until('the end is known', () => broker.listed.length);
     broker.log('orders', 0).end = 2;
-    member.positions.resume([member.at(0)]);
+    member.controls.resume([member.at(0)]);
     expect(await seen).toEqual(range(0, 0, 1));
   });
 
@@ -196,7 +196,7 @@ describe.each(Object.entries(LOOPS))("%s with until: 'end'", (_, loop) => {
     await member.claim([0]);
     await expect(readAll(member)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
     await expect(readAll(member)).rejects.toMatchObject({ code: 'MESSAGE_CORRUPT' });
-    await member.positions.seek({ ...member.at(0), nextOffset: 2 });
+    await member.controls.seek({ ...member.at(0), nextOffset: 2 });
     expect(await readAll(member)).toEqual(['0@2']);
   });
 

@@ -18,7 +18,7 @@ export interface Defect {
 const LISTENER = 'lib/group/zookeeper/ZKRebalanceListener.ts';
 const CONSUMPTION = 'lib/consumption/Consumption.ts';
 const PARTITION = 'lib/stream/partition/PartitionTopicInfo.ts';
-const MANUAL = 'lib/consumption/ManualPositions.ts';
+const MANUAL = 'lib/consumption/ManualControls.ts';
 const OWNERSHIP = 'lib/group/zookeeper/PartitionOwnership.ts';
 const MEMBERSHIP = 'lib/group/coordinator/classic/ClassicDriver.ts';
 const SESSION = 'lib/group/coordinator/classic/ClassicSession.ts';

@@ -8,7 +8,7 @@ import { keyOf } from '../../../../lib/common/partitionNames';
 import type { ConnectorConfig } from '../../../../lib/config/ConnectorConfig';
 import type { OwnershipToken } from '../../../../lib/consumption/Claim';
 import { Consumption } from '../../../../lib/consumption/Consumption';
-import { ManualPositions } from '../../../../lib/consumption/ManualPositions';
+import { ManualControls } from '../../../../lib/consumption/ManualControls';
 import { Handover, type NewClaim } from '../../../../lib/group/Handover';
 import { PreexistingPartitions } from '../../../../lib/group/PreexistingPartitions';
 import { RebalanceCallbacks } from '../../../../lib/group/RebalanceCallbacks';
@@ -35,7 +35,7 @@ export interface MemberOptions {
 /** A member without a registration in ZooKeeper. The spec decides which partitions it claims. */
 export class MemberUnderTest implements AsyncDisposable {
   readonly consumption: Consumption;
-  readonly positions: ManualPositions;
+  readonly controls: ManualControls;
   readonly runs: RebalanceRuns;
   readonly preexistingPartitions: PreexistingPartitions;
   readonly handover: Handover;
@@ -71,7 +71,7 @@ export class MemberUnderTest implements AsyncDisposable {
     this.consumption = new Consumption(context, builtInCodecs, drainTimeoutOf(context));
     const forListener = { ...context, config: configOf({ 'rebalance.drain.timeout.ms': 60_000 }) };
     const callbacks = new RebalanceCallbacks(listener, drainTimeoutOf(forListener), logger);
-    this.positions = new ManualPositions(context, {
+    this.controls = new ManualControls(context, {
       codecs: builtInCodecs,
       consumption: this.consumption,
       attempt: () => this.attempt,
@@ -105,7 +105,7 @@ export class MemberUnderTest implements AsyncDisposable {
         fetchBytes: 1024 * 1024,
         batchLimits: null,
         logger,
-        commit: (own) => this.positions.commitAll(own),
+        commit: (own) => this.controls.commitAll(own),
         budget: this.consumption.budget,
         wakeFetchers: this.consumption.wakeFetchers,
         maxChunks: config['queued.max.message.chunks'],

@@ -13,7 +13,7 @@ it.each([
     await member.claim([0]);
     await member.stream.forEachBatch(
       async ({ messages }, { markProcessed }) => {
-        await member.positions.commitExactly([{ ...member.at(0), nextOffset: 2 }]);
+        await member.controls.commitExactly([{ ...member.at(0), nextOffset: 2 }]);
         if (!autoMark) messages.forEach(markProcessed);
       },
       { autoMark, until: 'end' },

@@ -41,7 +41,7 @@ describe('forEach in a rebalance', () => {
       void member.stream.forEach(calls.work, { concurrency: 4, order: 'key' });
       await claimAndRun(member, 2);
       if (what === 'stream') member.stream.pause();
-      else member.positions.pause([member.at(0)]);
+      else member.controls.pause([member.at(0)]);
       const released = member.release();
       expect(await calls.finish('0@2', '0@0')).toEqual([]);
       await released;

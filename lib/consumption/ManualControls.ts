@@ -26,7 +26,7 @@ const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 /** The year of Kafka's first release. No message is older. */
 const FIRST_TIME_MS = Date.UTC(2011, 0);
 
-export interface ManualPositionsOptions {
+export interface ManualControlsOptions {
   readonly consumption: Consumption;
   readonly codecs: Codecs;
   /**
@@ -40,9 +40,9 @@ export interface ManualPositionsOptions {
 }
 
 /** Implements the application's own commits, seeks and pauses. They may be called at any point of a rebalance. */
-export class ManualPositions {
+export class ManualControls {
   readonly #context: Context;
-  readonly #options: ManualPositionsOptions;
+  readonly #options: ManualControlsOptions;
   readonly #consumption: Consumption;
   /**
    * The number of seeks so far, which gives each seek a sequence number. `#lastSeeks` maps each partition key to the
@@ -59,7 +59,7 @@ export class ManualPositions {
   readonly #ignored = new WeakSet<PartitionTopicInfo>();
   #hasWarnedOfMetadata = false;
 
-  constructor(context: Context, options: ManualPositionsOptions) {
+  constructor(context: Context, options: ManualControlsOptions) {
     this.#context = context;
     this.#options = options;
     this.#consumption = options.consumption;
@@ -107,7 +107,8 @@ export class ManualPositions {
     }
     const owned = claimed.owned.filter(isMeant);
     for (const partition of owned) automaticCommits.partialBatches.onFullCommit(partition);
-    // If a loop body commits after each message, the late commit of the previous message has already written its offset.
+    // If a loop body commits after each message, the late commit of the previous message has already written its
+    // offset.
     const onlyIfChanged = stream === undefined && inProgress.length > 0;
     const wanted = wantedOf(owned, ({ finishedOffset }) => finishedOffset);
     await this.#commit(wanted.map((one) => ({ ...one, onlyIfChanged })));
@@ -209,8 +210,8 @@ export class ManualPositions {
   }
 
   /**
-   * Filters the offsets that the rebalance listener commits. After a lost session, its buffer is from partitions that the
-   * member no longer owns. A rejection would fail the rebalance, and so would each retry.
+   * Filters the offsets that the rebalance listener commits. After a lost session, its buffer is from partitions that
+   * the member no longer owns. A rejection would fail the rebalance, and so would each retry.
    */
   #onlyOwned(offsets: readonly NextOffset[]): NextOffset[] {
     const gone = without(offsets, this.#consumption.claimed.owned);
@@ -379,7 +380,9 @@ function looksLikeTime(nextOffset: number, partition: PartitionTopicInfo): boole
   return timesMs.some((ms) => ms >= FIRST_TIME_MS && ms < Date.now() + YEAR_MS);
 }
 
-/** True if a log that ends at `end` is at least half as long, which leaves room for a deliberate seek beyond its end. */
+/**
+ * True if a log that ends at `end` is at least half as long, which leaves room for a deliberate seek beyond its end.
+ */
 function fitsLog(nextOffset: number, end: number): boolean {
   return nextOffset <= 2 * end;
 }
