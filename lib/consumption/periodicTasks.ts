@@ -18,7 +18,7 @@ const CORRECT_INTERVAL_MS = 1_000;
  * partition counts as idle if it has delivered nothing for one interval. With a shorter interval, a partition could
  * look idle while the application is still committing its last message.
  */
-const MIN_RENEW_INTERVAL_MS = 1_000;
+const MIN_REFRESH_INTERVAL_MS = 1_000;
 /** A periodic task sleeps at most this long at a time, so that it notices if its interval has been shortened. */
 const MAX_SLEEP_MS = 5_000;
 
@@ -73,8 +73,8 @@ export function startPeriodicTasks(
       () => automaticCommits.correctStored(consumption.partitions),
     );
     void every(
-      () => Math.max(commitIntervalMs(), MIN_RENEW_INTERVAL_MS),
-      () => automaticCommits.renewals.renewQuiet(),
+      () => Math.max(commitIntervalMs(), MIN_REFRESH_INTERVAL_MS),
+      () => automaticCommits.refresher.refreshQuiet(),
     );
   }
 }

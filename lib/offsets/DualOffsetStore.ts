@@ -7,7 +7,7 @@ import {
   isCommittedOffset,
   type OffsetToCommit,
   type OffsetStore,
-  type Renewal,
+  type OffsetToRefresh,
   type CommittedOffsets,
   type WriteOptions,
 } from './OffsetStore';
@@ -83,12 +83,12 @@ export class DualOffsetStore implements OffsetStore {
    * Writes the offsets in Kafka again, so that they do not expire. If a topic has been deleted and recreated, offsets
    * that are left over from the old topic are skipped.
    */
-  async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
-    const current = partitions.map((at): Renewal => ({
+  async refresh(partitions: readonly OffsetToRefresh[], deadline: Deadline): Promise<void> {
+    const current = partitions.map((at): OffsetToRefresh => ({
       ...at,
       isDue: (found) => found.nextOffset !== this.#zookeeper.ignored?.get(keyOf(at)) && at.isDue(found),
     }));
-    await this.#kafka.renew?.(current, deadline);
+    await this.#kafka.refresh?.(current, deadline);
   }
 
   close(): void {

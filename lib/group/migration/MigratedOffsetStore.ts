@@ -7,7 +7,7 @@ import {
   isCommittedOffset,
   NotKnownYet,
   type OffsetStore,
-  type Renewal,
+  type OffsetToRefresh,
   type CommittedOffsets,
 } from '../../offsets/OffsetStore';
 import { NO_OFFSET } from '../../zookeeper/offsetText';
@@ -74,8 +74,8 @@ export class MigratedOffsetStore implements OffsetStore {
 
   readonly write: OffsetStore['write'] = (offsets, options) => this.#options.kafka.write(offsets, options);
 
-  async renew(partitions: readonly Renewal[], deadline: Deadline): Promise<void> {
-    await this.#options.kafka.renew?.(partitions, deadline);
+  async refresh(partitions: readonly OffsetToRefresh[], deadline: Deadline): Promise<void> {
+    await this.#options.kafka.refresh?.(partitions, deadline);
   }
 
   close(): void {

@@ -119,8 +119,8 @@ export const ALLOWED: Cases = {
   'a commit of work that has ended before the loss, in the same turn': [
     { ...COMMIT_AFTER_LOSS, second: read(200, 'A', 1, 930) },
   ],
-  'a renewal at the release of a claim that has not started': [
-    { renewal: [commit(950, 'C', 2), event(960, 'C', 'released')] },
+  'a refresh at the release of a claim that has not started': [
+    { refresh: [commit(950, 'C', 2), event(960, 'C', 'released')] },
   ],
   'a switch, with its copies and phase metadata': [SWITCHED, MIGRATING],
 };

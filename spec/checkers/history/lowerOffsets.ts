@@ -49,8 +49,11 @@ const lateCommit = (store: 'kafka' | 'zookeeper'): Lines => ({
   endOfA: event(930, 'A', 'lost'),
   newer: commit(1200, 'B', 3, { store }),
 });
-/** The log loses A's commit. A reads past that offset in the new log, but only renews it. So B starts where the logs diverge. */
-const RENEWED_AFTER_TRUNCATION: Lines = {
+/**
+ * The log loses A's commit. A reads past that offset in the new log, but only refreshes it. So B starts where the logs
+ * diverge.
+ */
+const REFRESHED_AFTER_TRUNCATION: Lines = {
   ...rewritten('election', 1, 400),
   earlyCommit: [...commitCall(299, 2), commit(300, 'A', 2, IN_KAFKA)],
   readOn: [...read(500, 'A', 1).map((one) => ({ ...one, value: 'new1' })), ...read(510, 'A', 2)],
@@ -60,7 +63,7 @@ const RENEWED_AFTER_TRUNCATION: Lines = {
 };
 /** A reads up to offset 2 in the new log, stores that offset, and then goes back to where the logs diverge. */
 const RETRIED_AFTER_TRUNCATION: Lines = {
-  ...RENEWED_AFTER_TRUNCATION,
+  ...REFRESHED_AFTER_TRUNCATION,
   earlyCommit: [],
   call: [],
   readOn: read(500, 'A', 1).map((one) => ({ ...one, value: 'new1' })),
@@ -88,7 +91,7 @@ const dropAfterSeek = (offset: number): Lines => ({
   anew: offset < 2 ? read(600, 'A', 1) : [],
 });
 /** A stores 2, seeks back, and gets the partition again in a rebalance. Then it stores 2 once more, and 1 after that. */
-const RENEWED_AFTER_SEEK: Lines = {
+const REFRESHED_AFTER_SEEK: Lines = {
   ...SOUGHT,
   call: [...commitCall(149, 1), ...commitCall(299, 2), ...commitCall(919, 1)],
   back: [event(820, 'A', 'released'), assigned(830, 'A', 1)],
@@ -248,13 +251,13 @@ export const NARROW: Narrow = {
   ],
   'a lower commit after a seek and another commit of the old offset, if commits are manual': [
     'offsets never go back',
-    [RENEWED_AFTER_SEEK],
+    [REFRESHED_AFTER_SEEK],
     [{}, MANUAL],
   ],
   'a step back to a truncation, unless the application has committed the same offset in the new log': [
     'offsets never go back',
     [
-      { ...RENEWED_AFTER_TRUNCATION, call: commitCall(919, 2) },
+      { ...REFRESHED_AFTER_TRUNCATION, call: commitCall(919, 2) },
       { ...IN_KAFKA, ...MANUAL },
     ],
     [{ call: [] }],

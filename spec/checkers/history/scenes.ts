@@ -132,14 +132,14 @@ export const CASES: Record<string, [Step[], ...Rule[]]> = {
     'nothing is repeated',
   ],
   'an aborted message': [[...BEGIN, write(3), deliver('A', 3, 'aborted')], 'nothing is lost'],
-  'a renewal after the work': [[...WORKING, finish('A', 3), elsewhere(4), commit('A', 4)]],
-  'a renewal during the work': [
+  'a refresh after the work': [[...WORKING, finish('A', 3), elsewhere(4), commit('A', 4)]],
+  'a refresh during the work': [
     [...WORKING, commit('A', 3), finish('A', 3), elsewhere(4)],
-    'renewals wait for work',
+    'refreshes wait for work',
   ],
-  'a renewal that undoes a commit': [
+  'a refresh that undoes a commit': [
     [...WORKING, finish('A', 3), elsewhere(4), commit('A', 3)],
-    'renewals wait for work',
+    'refreshes wait for work',
   ],
   'a message that comes again after it has failed for good': [[...FAILED, read('A', 3), read('A', 4)]],
   'one that does not': [[...FAILED, read('A', 4)], 'nothing is skipped'],

@@ -115,11 +115,11 @@ export const WRONG = {
   'offsets last': {
     'an expiry in spite of commits': [expired(19_000), IN_KAFKA],
     'an expiry soon after the release': [expired(30_000), IN_KAFKA],
-    'a renewal that waits for a transaction for more than 15 minutes': [
+    'a refresh that waits for a transaction for more than 15 minutes': [
       { ...QUIET, ...expired(1_000_000, 1), leaving: [], endOfB: [], left: [] },
       { ...IN_KAFKA, ...MANUAL, kafka: '1.1' },
     ],
-    'a manual commit that nobody renews': [QUIET, { ...IN_KAFKA, ...MANUAL }],
+    'a manual commit that nobody refreshes': [QUIET, { ...IN_KAFKA, ...MANUAL }],
   },
   'nothing is skipped': {
     'a start at the end with `smallest`': [RESET],

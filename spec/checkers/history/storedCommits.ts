@@ -263,7 +263,7 @@ export const NARROW: Narrow = {
     [WITHOUT_LATE_COMMIT, MANUAL],
     [{ later: [...seek(301, { offset: 0 }), ...commitCall(303, 0), commit(304, 'A', 0)], ...FROM_THE_START }],
   ],
-  'a renewal, if its offset was not refused': [
+  'a refresh, if its offset was not refused': [
     'commits are stored',
     [
       {
@@ -273,16 +273,16 @@ export const NARROW: Narrow = {
           commit(300, 'A', 2, { outcome: 'refused' }),
         ],
         CUT_OFF: fault(250, 350, { kind: 'stall', member: 'A' }),
-        renewal: commit(500, 'A', 2),
+        refresh: commit(500, 'A', 2),
       },
       MANUAL,
     ],
-    [{ renewal: commit(500, 'A', 1) }],
+    [{ refresh: commit(500, 'A', 1) }],
   ],
-  'a renewal, if its offset was not replaced': [
+  'a refresh, if its offset was not replaced': [
     'commits are stored',
-    [{ ...TWO_BY_HAND, attempt: attempt(990, 'B'), renewal: commit(1200, 'B', 1) }, MANUAL],
-    [{ renewal: commit(1200, 'B', 2) }],
+    [{ ...TWO_BY_HAND, attempt: attempt(990, 'B'), refresh: commit(1200, 'B', 1) }, MANUAL],
+    [{ refresh: commit(1200, 'B', 2) }],
   ],
   'a commit that stores nothing, if an earlier call with a higher offset was still running': [
     'commits are stored',

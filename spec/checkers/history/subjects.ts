@@ -32,7 +32,7 @@ export const SUBJECTS = [
 
 /** The type demands cases for every rule, except for those that apply only to scenes or windows. */
 export const WRONG: Record<
-  Exclude<Rule, 'renewals wait for work' | 'delays spare the neighbours' | `windows ${string}`>,
+  Exclude<Rule, 'refreshes wait for work' | 'delays spare the neighbours' | `windows ${string}`>,
   Cases
 > = {
   ...calls.WRONG,

@@ -56,7 +56,7 @@ describe.each(KAFKA_4)('on Kafka %s, a member with the consumer protocol', (kafk
     second?.release();
     await committing;
     await group.settle(member, await joining);
-    // The third renews the offsets of the released partitions.
+    // The third refreshes the offsets of the released partitions.
     expect([tap.requests('OffsetCommit', member.consumerId).length, lostIn(group)]).toEqual([3, []]);
   });
 

@@ -15,8 +15,8 @@ import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
 const OLD = numbered(10, 'old');
 const NEW = numbered(15, 'new');
 
-/** What makes a member's last commit. With manual commits, a member finally renews its offsets in Kafka. */
-type Committer = 'the connector' | 'the program' | 'the listener' | 'a renewal';
+/** What makes a member's last commit. With manual commits, a member finally refreshes its offsets in Kafka. */
+type Committer = 'the connector' | 'the program' | 'the listener' | 'a refresh';
 /** In a late shutdown, the member has read the new topic before its commit arrives, and commits none of that. */
 type Race = readonly [Committer, 'shutdown' | 'rebalance' | 'late shutdown'];
 
@@ -26,7 +26,7 @@ const RACES: readonly Race[] = [
   ['the program', 'shutdown'],
   ['the listener', 'shutdown'],
 ];
-const IN_KAFKA: readonly Race[] = [...RACES, ['a renewal', 'shutdown']];
+const IN_KAFKA: readonly Race[] = [...RACES, ['a refresh', 'shutdown']];
 
 const GROUPS: readonly [string, Kind, '3.9.1' | 'KRaft', readonly Race[]][] = [
   ['a ZooKeeper group', 'zookeeper', '3.9.1', RACES],
@@ -93,7 +93,7 @@ describe.each(GROUPS)('%s reads a recreated topic from its first message', (_, k
         });
       await first.start();
       await first.untilReceived(OLD.length);
-      if (committer === 'a renewal') await connector.commitOffsets();
+      if (committer === 'a refresh') await connector.commitOffsets();
       const next = group.prepare({ name: 'a' });
 
       gate.close();

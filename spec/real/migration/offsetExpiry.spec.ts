@@ -25,7 +25,7 @@ const SCENES: readonly Scene[] = [
   { store: 'kafka', state: 'idle', before: 'switch', after: 'back', commits: 'automatic' },
   { store: 'zookeeper', state: 'down', before: 'switch', after: null, commits: 'automatic' },
   { store: 'kafka', state: 'down', before: 'switch', after: 'back', commits: 'automatic' },
-  // Automatic commits would bring back an offset that was deleted. Renewals don't.
+  // Automatic commits would bring back an offset that was deleted. Offset refreshes don't.
   { store: 'kafka', state: 'idle', before: 'switch and back', after: null, commits: 'manual' },
   { store: 'kafka', state: 'idle', before: 'call off', after: null, commits: 'manual' },
 ];

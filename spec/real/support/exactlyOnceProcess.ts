@@ -20,7 +20,9 @@ export interface ExactlyOnceJob {
   readonly outlastsRebalance?: string;
 }
 
-/** The time of a batch with the input "slow": longer than the session, and than the interval of the offsets' renewal. */
+/**
+ * The time of a batch with the input "slow": longer than the session, and than the interval of the offsets' refresh.
+ */
 const SLOW_MS = 7_000;
 
 const { code, library, settings, brokers, continues, outlastsRebalance } = JSON.parse(

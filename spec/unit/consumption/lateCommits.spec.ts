@@ -89,7 +89,7 @@ describe('connector.commitOffsets() during a for await loop', () => {
     await loop.return?.();
     await member.controls.commitAll();
     await loopAt(1);
-    // The second call is outside any loop, so it renews the unchanged offset.
+    // The second call is outside any loop, so it refreshes the unchanged offset.
     expect(await writes()).toEqual(['orders/0=1', 'orders/0=1']);
   });
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { Deadline } from '../../../lib/common/Deadline';
 import { ConnectorError } from '../../../lib/common/errors';
 import { DualOffsetStore } from '../../../lib/offsets/DualOffsetStore';
-import type { Renewal } from '../../../lib/offsets/OffsetStore';
+import type { OffsetToRefresh } from '../../../lib/offsets/OffsetStore';
 import { AGAIN, NO_END, ONCE, toCommit } from './support/kafkaStoreOf';
 import { MemoryOffsetStore, withoutEpoch } from './support/MemoryOffsetStore';
 
@@ -151,16 +151,16 @@ it('DualOffsetStore reports that offsets expire if they do in Kafka, and closes 
   expect([kafka.isClosed, zookeeper.isClosed]).toEqual([true, true]);
 });
 
-it('DualOffsetStore does not renew an offset in Kafka that dates from before the topic was recreated', async () => {
-  let renewed: number[] = [];
-  const renew = ([at]: readonly Renewal[]): Promise<void> => {
-    renewed = [3, 39].filter((nextOffset) => at?.isDue({ nextOffset, isStable: true }));
+it('DualOffsetStore does not refresh an offset in Kafka that dates from before the topic was recreated', async () => {
+  let refreshed: number[] = [];
+  const refresh = ([at]: readonly OffsetToRefresh[]): Promise<void> => {
+    refreshed = [3, 39].filter((nextOffset) => at?.isDue({ nextOffset, isStable: true }));
     return Promise.resolve();
   };
   const dual = new DualOffsetStore(
-    Object.assign(new MemoryOffsetStore(), { renew }),
+    Object.assign(new MemoryOffsetStore(), { refresh }),
     Object.assign(new MemoryOffsetStore(), { ignored: new Map([['t/0', 39]]) }),
   );
-  await dual.renew([{ ...AT, isDue: () => true }], new Deadline(Infinity));
-  expect(renewed).toEqual([3]);
+  await dual.refresh([{ ...AT, isDue: () => true }], new Deadline(Infinity));
+  expect(refreshed).toEqual([3]);
 });

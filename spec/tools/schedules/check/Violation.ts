@@ -14,7 +14,7 @@ export type Rule =
   | 'only owners commit'
   | 'offsets never go back'
   | 'offsets last'
-  | 'renewals wait for work'
+  | 'refreshes wait for work'
   | 'only processed messages are committed'
   | 'no old offset is written back'
   | 'seeks take effect'

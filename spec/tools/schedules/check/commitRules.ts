@@ -18,8 +18,8 @@ import {
   migrationCopiesOffset,
   ownerHasSought,
   realServerSlackMs,
-  renewalAtReleaseBeforeStart,
-  renewalRepeatsOffsetFromBeforeSeek,
+  refreshAtReleaseBeforeStart,
+  refreshRepeatsOffsetFromBeforeSeek,
   streamCommitsJustBeforeLoss,
   transitMs,
   offsetWasDeletedWithTopic,
@@ -71,7 +71,7 @@ function whyNotOwner(
     (sentMs > owner.toMs + transitMs(history) + realServerSlackMs(history) &&
       !commitThroughLostSession(history, partition, commit))
   )
-    return renewalAtReleaseBeforeStart(history, partition, commit) ? null : 'without owning it';
+    return refreshAtReleaseBeforeStart(history, partition, commit) ? null : 'without owning it';
   const node = history
     .of(member, 'owner node')
     .findLast((one) => one.atMs < sentMs && one.partition === partition.name);
@@ -139,7 +139,7 @@ export function* offsetsNeverGoBack(history: History, partition: PartitionHistor
     if (isAlreadyLower || followsSeek(history, partition, before, commit)) continue;
     const earlier = timely.slice(0, timely.indexOf(before) + 1).filter(({ store }) => store === commit.store);
     const original = earlier[earlier.findLastIndex(({ offset }) => offset !== before.offset) + 1] ?? before;
-    if (followsSeek(history, partition, original, commit) && renewalRepeatsOffsetFromBeforeSeek(history))
+    if (followsSeek(history, partition, original, commit) && refreshRepeatsOffsetFromBeforeSeek(history))
       continue;
     yield violation('offsets never go back', commit, `after ${before.member} had stored ${before.offset}`);
   }

@@ -1,27 +1,27 @@
 /** Checks that owners commit their offsets again often enough to keep them from expiring in Kafka. */
-import { RENEWAL_MS, RETENTION_MS } from '../plan/Schedule';
+import { REFRESH_MS, RETENTION_MS } from '../plan/Schedule';
 import {
   expiredOffsetIsNotInUse,
   migrationKeepsOffsetsInZookeeper,
-  renewalFailsDuringFault,
-  renewalWaitsAfterUncommittedMessages,
-  renewalWaitsWhileMessagesArrive,
-  renewalWaitsWithoutGroup,
+  refreshFailsDuringFault,
+  refreshWaitsAfterUncommittedMessages,
+  refreshWaitsWhileMessagesArrive,
+  refreshWaitsWithoutGroup,
 } from './exceptions';
 import type { EntryOf, History } from './History';
 import { stoppedMs, type Ownership, type PartitionHistory } from './PartitionHistory';
 import type { Violation } from './Violation';
 
 /**
- * An owner must commit an idle partition's offset again within this time. The limit spans three renewal intervals,
- * because a rebalance can make the owner miss a renewal.
+ * An owner must commit an idle partition's offset again within this time. The limit spans three refresh intervals,
+ * because a rebalance can make the owner miss a refresh.
  */
-const RENEWAL_LIMIT_MS = 3 * RENEWAL_MS;
+const REFRESH_LIMIT_MS = 3 * REFRESH_MS;
 
 export function* offsetsLast(history: History, { name, ownerships }: PartitionHistory): Iterable<Violation> {
   for (const expired of history.all('offset expired').filter(({ partition }) => partition === name)) {
     const { atMs } = expired;
-    const owner = ownerships.findLast((one) => hadToRenew(history, one, expired));
+    const owner = ownerships.findLast((one) => hadToRefresh(history, one, expired));
     if (owner === undefined) continue;
     const when = owner.toMs >= atMs ? 'while' : `${Math.floor(atMs - owner.toMs)} ms after`;
     yield {
@@ -33,16 +33,16 @@ export function* offsetsLast(history: History, { name, ownerships }: PartitionHi
 }
 
 /** Whether `owner` held the partition long enough, and recently enough, to have kept the offset from expiring. */
-function hadToRenew(history: History, owner: Ownership, expired: EntryOf<'offset expired'>): boolean {
+function hadToRefresh(history: History, owner: Ownership, expired: EntryOf<'offset expired'>): boolean {
   const toMs = Math.min(stoppedMs(owner), expired.atMs);
-  const period = { fromMs: toMs - RENEWAL_LIMIT_MS, toMs };
+  const period = { fromMs: toMs - REFRESH_LIMIT_MS, toMs };
   if (period.fromMs < Math.max(owner.fromMs, expired.atMs - RETENTION_MS)) return false;
   return !(
     expiredOffsetIsNotInUse(history, owner) ||
     migrationKeepsOffsetsInZookeeper(history, owner, period) ||
-    renewalWaitsWhileMessagesArrive(history, owner, period) ||
-    renewalWaitsAfterUncommittedMessages(history, owner, period, expired.offset) ||
-    renewalWaitsWithoutGroup(history, owner, period) ||
-    renewalFailsDuringFault(history, owner, period)
+    refreshWaitsWhileMessagesArrive(history, owner, period) ||
+    refreshWaitsAfterUncommittedMessages(history, owner, period, expired.offset) ||
+    refreshWaitsWithoutGroup(history, owner, period) ||
+    refreshFailsDuringFault(history, owner, period)
   );
 }

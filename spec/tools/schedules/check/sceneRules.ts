@@ -27,7 +27,7 @@ export function* checkScene({ scene }: History): Iterable<Violation> {
     yield* oneReaderAtATime(scene, partition);
     yield* inOrder(scene, partition);
     yield* untilHolds(scene, partition);
-    yield* renewalsWaitForWork(scene, partition);
+    yield* refreshesWaitForWork(scene, partition);
   }
   yield* windowsEndInTime(scene, partitions);
   yield* windowsAreAllOrNothing(scene, partitions);
@@ -52,24 +52,24 @@ function* delaysSpareTheNeighbours(scene: History): Iterable<Violation> {
 }
 
 /**
- * Checks offset renewals, which are commits that only keep a stored offset from expiring. If the application commits
- * through another client, a renewal must not overwrite that client's offset, and must not be in flight while a message
+ * Checks offset refreshes, which are commits that only keep a stored offset from expiring. If the application commits
+ * through another client, a refresh must not overwrite that client's offset, and must not be in flight while a message
  * of the partition is being processed.
  */
-function* renewalsWaitForWork(
+function* refreshesWaitForWork(
   scene: History,
   { name, commits, deliveries }: PartitionHistory,
 ): Iterable<Violation> {
   const elsewhere = scene.all('committed elsewhere').filter(({ partition }) => partition === name);
   if (elsewhere.length === 0) return;
-  const rule = 'renewals wait for work';
+  const rule = 'refreshes wait for work';
   for (const { member, offset, sentMs, atMs, outcome } of commits) {
-    const renewal = `${member} renewed ${name} at offset ${offset}`;
+    const refresh = `${member} refreshed ${name} at offset ${offset}`;
     const work = deliveries.find((one) => one.atMs < atMs && one.processedMs > sentMs);
     const last = elsewhere.findLast((one) => one.atMs < atMs);
     if (outcome === 'stored' && last !== undefined && last.offset !== offset)
-      yield { rule, atMs, text: `${renewal}, although another client had committed ${last.offset}` };
+      yield { rule, atMs, text: `${refresh}, although another client had committed ${last.offset}` };
     else if (work !== undefined)
-      yield { rule, atMs, text: `${renewal} during the work on offset ${work.offset}` };
+      yield { rule, atMs, text: `${refresh} during the work on offset ${work.offset}` };
   }
 }

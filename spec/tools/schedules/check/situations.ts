@@ -1,4 +1,4 @@
-import { HOT_KEY, HOUR_MS, RENEWAL_MS, type GapKind } from '../plan/Schedule';
+import { HOT_KEY, HOUR_MS, REFRESH_MS, type GapKind } from '../plan/Schedule';
 import { History, type Entry } from './History';
 import { lateCommitsOf } from './lateCommits';
 import { loopItemsOf } from './LoopItem';
@@ -70,7 +70,7 @@ export function situationsOf(history: History): Record<string, number> {
     'an offset that an operator has reset': readAfter(scene, scene.all('offset set')),
     'a commit by another client': scene.all('committed elsewhere').length,
     'such a commit after long work': longWork(scene),
-    'a renewal beside another client':
+    'a refresh beside another client':
       scene.all('committed elsewhere').length > 0 ? scene.all('commit').length : 0,
     'a ZooKeeper that has lost its data': claimsAfter(scene, scene.all('ZooKeeper emptied')),
     'a job after a crash': readAfter(scene, scene.all('killed')),
@@ -232,10 +232,10 @@ function claimsAfter(scene: History, events: readonly Entry[]): number {
 }
 
 /**
- * Counts the messages whose processing took more than twice the interval at which members renew their stored offsets.
+ * Counts the messages whose processing took more than twice the interval at which members refresh their stored offsets.
  * Returns 0 unless another client commits offsets for the group in this scenario.
  */
 function longWork(scene: History): number {
   if (scene.all('committed elsewhere').length === 0) return 0;
-  return scene.all('processed').filter(({ deliveredMs, atMs }) => atMs - deliveredMs > 2 * RENEWAL_MS).length;
+  return scene.all('processed').filter(({ deliveredMs, atMs }) => atMs - deliveredMs > 2 * REFRESH_MS).length;
 }

@@ -20,7 +20,7 @@ import {
   releaseForRemoval,
   releaseForShutdown,
   releaseOfDeletedTopic,
-  renewalHoldsMessageMs,
+  refreshHoldsMessageMs,
   returnToSlowStream,
   revokedBeforeOwnershipIsRecorded,
   windowIsFetchedAgainMs,
@@ -85,7 +85,7 @@ export function* nothingStayingPauses(
       if (waitMs <= WAIT_LIMIT_MS) continue;
       const extraMs =
         batchFillsUpMs(history, member) +
-        renewalHoldsMessageMs(history, member, { fromMs, toMs: atMs }) +
+        refreshHoldsMessageMs(history, member, { fromMs, toMs: atMs }) +
         realServerSlackMs(history);
       if (
         waitMs <= WAIT_LIMIT_MS + extraMs ||

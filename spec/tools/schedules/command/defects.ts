@@ -701,13 +701,13 @@ export const DEFECTS: readonly Defect[] = [
     ],
   },
   {
-    name: 'renewal during work',
+    name: 'refresh during work',
     searchFrom: 6,
-    rule: 'renewals wait for work',
+    rule: 'refreshes wait for work',
     edits: [
       "return this.#streams.activityOf(partition) === 'idle';",
       "if (activity === 'idle') return true;",
-    ].map((find) => ({ file: 'lib/consumption/Renewals.ts', find, replace: 'return true;' })),
+    ].map((find) => ({ file: 'lib/consumption/OffsetRefresher.ts', find, replace: 'return true;' })),
   },
   {
     name: 'only the first address is tried',

@@ -4,7 +4,7 @@ import {
   DEFAULT_COORDINATOR_GROUP,
   DEFAULT_GROUP,
   GROUP,
-  RENEWAL_MS,
+  REFRESH_MS,
   SCENE_TOPICS,
   type GroupPlan,
   type Habits,
@@ -122,7 +122,7 @@ export function drawScene(draw: Draw, seed: number): Scene {
     ...(isQuiet && slowTimings(group)),
     // `addMessageStreams` must find the start of its topic, without waiting for the other topic's long idle fetch.
     ...(kind === 'offsets deleted in a run' && { 'fetch.wait.max.ms': 20_000 }),
-    ...(kind === 'other client' && { 'auto.commit.interval.ms': RENEWAL_MS }),
+    ...(kind === 'other client' && { 'auto.commit.interval.ms': REFRESH_MS }),
     ...(!isAimed &&
       name !== 'consumer' &&
       name !== 'alone' &&

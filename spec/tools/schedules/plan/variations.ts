@@ -4,7 +4,7 @@
  */
 import type { Draw } from '../../../support/Draw';
 import { drawTrigger } from './drawMigration';
-import { RENEWAL_MS, type Fault, type MemberPlan, type Schedule } from './Schedule';
+import { REFRESH_MS, type Fault, type MemberPlan, type Schedule } from './Schedule';
 
 /** Adds partitions at moments that random times would miss: around a rebalance, and between the steps of a migration. */
 export function withTimedGrowth(draw: Draw, schedule: Schedule): Schedule {
@@ -38,7 +38,7 @@ export function withExpiry(draw: Draw, schedule: Schedule): Schedule {
     settings: {
       ...plan.settings,
       'auto.commit.enable': commits === 'automatic',
-      'auto.commit.interval.ms': RENEWAL_MS,
+      'auto.commit.interval.ms': REFRESH_MS,
     },
   });
   const goesBack = group.membership === 'migrating' && draw.chance(0.75);

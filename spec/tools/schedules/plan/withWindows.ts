@@ -10,8 +10,8 @@ import {
 } from './Schedule';
 
 /**
- * The scenes that keep their loop. Two of them need options of `forEach`. In "other client", no renewal may overlap
- * work, but renewals do not wait for an open window.
+ * The scenes that keep their loop. Two of them need options of `forEach`. In "other client", no refresh may overlap
+ * work, but refreshes do not wait for an open window.
  */
 const SCENES_WITHOUT_WINDOWS: readonly Scene['kind'][] = ['long delay', 'loop rejects', 'other client'];
 

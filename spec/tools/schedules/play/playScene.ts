@@ -16,7 +16,7 @@ import {
   LATE_KEY,
   LONG_DELAY_MS,
   POISON_KEY,
-  RENEWAL_MS,
+  REFRESH_MS,
   SCENE_TOPICS,
   type Scene,
 } from '../plan/Schedule';
@@ -30,9 +30,9 @@ const OLD_MESSAGES = 5;
 /** How long a fetch can be in flight: the larger default of `fetch.wait.max.ms`, plus network latency. */
 const LONGEST_FETCH_MS = 600;
 /**
- * How long a member waits before it renews the offset of a partition that is still delivering messages. To renew an
- * offset is to commit it again unchanged, so that it does not expire. The scene "other client" waits longer than this,
- * to trigger such a renewal.
+ * How long a member waits before it refreshes the offset of a partition that is still delivering messages. To refresh
+ * an offset is to commit it again unchanged, so that it does not expire. The scene "other client" waits longer than
+ * this, to trigger such a refresh.
  */
 const PATIENCE_MS = 15 * 60_000;
 
@@ -169,7 +169,7 @@ async function offsetsDeletedInARun(stage: Stage): Promise<void> {
   );
   await stage.write([TOPIC]);
   // Wait for the rebalance to end, because a coordinator refuses to delete offsets during one.
-  await sleep(RENEWAL_MS);
+  await sleep(REFRESH_MS);
   await deleteOffsets(stage);
   await stage.tell({ kind: 'add streams', member: '', topic: TOPIC });
   // A lone member has the partitions when its call resolves, so it must read what is written from then on.
@@ -246,22 +246,22 @@ async function otherClient(stage: Stage): Promise<void> {
     stage.record({ type: 'committed elsewhere', partition, offset });
   });
   await begin(stage);
-  if (scene.isQuiet) await sleep(PATIENCE_MS + 3 * RENEWAL_MS);
+  if (scene.isQuiet) await sleep(PATIENCE_MS + 3 * REFRESH_MS);
   // Block the handler for longer than `PATIENCE_MS` only in a ZooKeeper group. In a coordinator group, the member would
   // lose the partition after `max.poll.interval.ms`.
   const extraMs = scene.isQuiet && scene.group.membership === 'zookeeper' ? PATIENCE_MS : 0;
   for (const isLong of [true, false]) {
     const sinceMs = nowMs();
-    // Wait until the member renews an offset (commits it again so that it does not expire). The next renewal begins
-    // `RENEWAL_MS` later. Write a message at about that time, so that it races with the renewal.
-    await stage.until('an offset has been renewed', (history) =>
+    // Wait until the member refreshes an offset (commits it again so that it does not expire). The next refresh begins
+    // `REFRESH_MS` later. Write a message at about that time, so that it races with the refresh.
+    await stage.until('an offset has been refreshed', (history) =>
       history.all('commit').some(({ atMs }) => atMs > sinceMs),
     );
     const lastMs = journal.history.all('commit').at(-1)?.sentMs ?? 0;
-    await sleep(lastMs + RENEWAL_MS + draw.between(-20, 2 * scene.member.latency.writeMs + 20) - nowMs());
+    await sleep(lastMs + REFRESH_MS + draw.between(-20, 2 * scene.member.latency.writeMs + 20) - nowMs());
     await stage.tell('hold');
     await stage.write([TOPIC], 1);
-    await sleep(isLong ? extraMs + draw.between(2 * RENEWAL_MS, 3 * RENEWAL_MS) : draw.number(50));
+    await sleep(isLong ? extraMs + draw.between(2 * REFRESH_MS, 3 * REFRESH_MS) : draw.number(50));
     await stage.tell('continue');
     await stage.catchUp();
   }

@@ -9,7 +9,7 @@ import { FakeSession } from '../../zookeeper/support/FakeSession';
 
 describe('a member without a group that connects through ZooKeeper', () => {
   it.each([false, true])(
-    'renews its offset in Kafka until the group has members (dual commit: %s)',
+    'refreshes its offset in Kafka until the group has members (dual commit: %s)',
     async (isDual) => {
       // With this version of Metadata, nobody asks for the id of the cluster.
       const apis = APIS.map(([key, min, max]) => [key, min, key === METADATA ? 1 : max] as const);
@@ -30,14 +30,14 @@ describe('a member without a group that connects through ZooKeeper', () => {
         openSession: () => Promise.resolve(fake.session),
         trigger: () => undefined,
       });
-      const renew = () =>
-        access.offsets.renew?.([{ topic: 't', partition: 0, isDue: () => true }], new Deadline(60_000));
+      const refresh = () =>
+        access.offsets.refresh?.([{ topic: 't', partition: 0, isDue: () => true }], new Deadline(60_000));
       try {
         await access.connect();
         expect(access.offsets.forgets).toBe(true);
-        await renew();
+        await refresh();
         fake.put(new GroupPaths('g').id('g_a'), '', '0x2');
-        await expect(renew()).rejects.toMatchObject({ code: 'GROUP_ACTIVE' });
+        await expect(refresh()).rejects.toMatchObject({ code: 'GROUP_ACTIVE' });
         const commits = coordinator.asked.filter((text) => text.startsWith('OffsetCommit'));
         expect(commits).toEqual([expect.stringContaining('t/0=7')]);
       } finally {

@@ -140,10 +140,10 @@ export const streamCommitsJustBeforeLoss = exception(
 
 /**
  * Applies when a member claims a partition but releases it before reading, as in a shutdown during a rebalance. The
- * member may then renew the stored offset, that is, commit it again unchanged. The member does own the partition, but
+ * member may then refresh the stored offset, that is, commit it again unchanged. The member does own the partition, but
  * the history records an owner only once reading starts.
  */
-export const renewalAtReleaseBeforeStart = exception(
+export const refreshAtReleaseBeforeStart = exception(
   (history, { commits }: PartitionHistory, commit: Commit) => {
     const { member, partition, store, offset, sentMs } = commit;
     const release = history.of(member, 'released').find(({ atMs }) => atMs >= sentMs);
@@ -248,4 +248,4 @@ export const applicationLowersOffsetAfterSeek = exception((history, lower: Commi
  * committed again after the seek. A member repeats the stored offset in this way to keep it from expiring, regardless
  * of the member's current position.
  */
-export const renewalRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');
+export const refreshRepeatsOffsetFromBeforeSeek = exception(({ rules }) => rules.commits === 'manual');

@@ -1,6 +1,6 @@
 /**
  * Cases in which the checker allows a stored offset to expire (rule "offsets last"), or allows messages to be skipped
- * or repeated after such an expiry. To prevent expiry, an owner normally renews the offset by committing it again
+ * or repeated after such an expiry. To prevent expiry, an owner normally refreshes the offset by committing it again
  * unchanged.
  */
 import { exception } from '../Exception';
@@ -28,55 +28,55 @@ export const migrationKeepsOffsetsInZookeeper = exception(
 );
 
 /**
- * Allows an offset to expire if the partition's owner had a fault when the renewal was due, or up to one session
- * timeout earlier. A renewal is a commit, and commits can fail during a fault.
+ * Allows an offset to expire if the partition's owner had a fault when the refresh was due, or up to one session
+ * timeout earlier. A refresh is a commit, and commits can fail during a fault.
  * See docs/reference/errors.md#offsets.
  */
-export const renewalFailsDuringFault = exception((history, { member }: Ownership, { fromMs, toMs }: Period) =>
+export const refreshFailsDuringFault = exception((history, { member }: Ownership, { fromMs, toMs }: Period) =>
   history.wasCutOff(member, { fromMs: fromMs - history.rules.sessionMs, toMs }, 'kafka'),
 );
 
 /**
- * With manual commits, allows a member to postpone the renewal of an offset for 15 minutes while the partition delivers
+ * With manual commits, allows a member to postpone the refresh of an offset for 15 minutes while the partition delivers
  * messages. The application may be committing those messages through another client.
  */
-export const renewalWaitsWhileMessagesArrive = exception(
+export const refreshWaitsWhileMessagesArrive = exception(
   (history, owner: Ownership, period: Period) =>
-    mayPostponeRenewal(history, owner, period) &&
+    mayPostponeRefresh(history, owner, period) &&
     (lastDelivery(history, owner, period)?.atMs ?? -Infinity) >= period.fromMs,
 );
 
 /**
- * With manual commits on Kafka 1.1, allows a member to postpone the renewal of an offset for 15 minutes if it has
+ * With manual commits on Kafka 1.1, allows a member to postpone the refresh of an offset for 15 minutes if it has
  * delivered messages that are not committed yet. The application may be committing them in an open transaction, and
  * Kafka 1.1 does not report such pending commits.
  */
-export const renewalWaitsAfterUncommittedMessages = exception(
+export const refreshWaitsAfterUncommittedMessages = exception(
   (history, owner: Ownership, period: Period, storedOffset: number) =>
     history.rules.kafka === '1.1' &&
-    mayPostponeRenewal(history, owner, period) &&
+    mayPostponeRefresh(history, owner, period) &&
     (lastDelivery(history, owner, period)?.offset ?? -1) >= storedOffset,
 );
 
 /**
- * With manual commits and `group.membership=none`, allows a member to postpone the renewal of an offset for 15 minutes,
+ * With manual commits and `group.membership=none`, allows a member to postpone the refresh of an offset for 15 minutes,
  * as long as the member has not committed anything. Such a member might just be inspecting another group's messages.
  */
-export const renewalWaitsWithoutGroup = exception(
+export const refreshWaitsWithoutGroup = exception(
   (history, owner: Ownership, period: Period) =>
     history.rules.membership === 'none' &&
-    mayPostponeRenewal(history, owner, period) &&
+    mayPostponeRefresh(history, owner, period) &&
     !history.of(owner.member, 'commit').some(({ atMs }) => atMs < period.fromMs),
 );
 
-/** How long a member may postpone a renewal. */
+/** How long a member may postpone a refresh. */
 const LONGEST_POSTPONEMENT_MS = 15 * 60_000;
 
 /**
- * Whether the owner may still postpone a renewal in this period. That requires manual commits, and the period must
+ * Whether the owner may still postpone a refresh in this period. That requires manual commits, and the period must
  * begin within 15 minutes of the partition's last commit or of the start of the ownership, whichever is later.
  */
-function mayPostponeRenewal(history: History, owner: Ownership, { fromMs, toMs }: Period): boolean {
+function mayPostponeRefresh(history: History, owner: Ownership, { fromMs, toMs }: Period): boolean {
   if (history.rules.commits === 'automatic') return false;
   const storedMs =
     history.all('commit').findLast((one) => one.atMs <= toMs && one.partition === owner.partition)?.atMs ?? 0;

@@ -79,15 +79,15 @@ export const ownerStartedInOldLog = exception(
 
 /**
  * Applies when, after a truncation, a member commits the stored offset again to keep it from expiring. The checker
- * judges this renewal as if it were the original commit, because the renewal keeps the original leader epoch. So the
+ * judges this refresh as if it were the original commit, because the refresh keeps the original leader epoch. So the
  * offset may still point into removed messages, even if the member has since read that far in the new log.
  */
-export const renewalKeepsTruncatedOffset = exception(
+export const refreshKeepsTruncatedOffset = exception(
   (history, { rewrite }: RewrittenLog, before: Commit, commit: Commit) => {
     const { store, offset, sentMs } = commit;
     if (history.rules.commits !== 'manual' || rewrite.cause !== 'election') return false;
     if (store !== 'kafka' || before.offset !== offset) return false;
-    // If the application has asked for this offset since the truncation, the commit is not a renewal.
+    // If the application has asked for this offset since the truncation, the commit is not a refresh.
     return !callsFor(history, commit).some(({ fromMs }) => fromMs > rewrite.atMs && fromMs <= sentMs);
   },
 );

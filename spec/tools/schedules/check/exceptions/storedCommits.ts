@@ -196,7 +196,7 @@ export const commitOfUndetectedRecreation = exception((history, { partition, cal
  * the offset's metadata. The history must show an earlier commit of the same offset that was not refused, and that
  * neither this member nor an earlier owner has overwritten.
  */
-export const renewalRepeatsOffset = exception(
+export const refreshRepeatsOffset = exception(
   (history, { commits, ownerships }: PartitionHistory, { member, offset, sentMs }: Commit) => {
     const claimMs = history.attemptBefore(
       member,

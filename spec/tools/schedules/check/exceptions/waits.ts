@@ -24,17 +24,17 @@ export const firstMessageWaitsForLeader = exception(
 export const batchFillsUpMs = tolerance((history, member: string) => history.traitsOf(member)?.fillMs ?? 0);
 
 /**
- * The longest time for which a member may hold back a message while it renews the partition's stored offset. Reading
+ * The longest time for which a member may hold back a message while it refreshes the partition's stored offset. Reading
  * the offset may take one second, and committing it again may take another.
  */
 const LONGEST_HOLD_MS = 2_000;
 
 /**
  * With manual commits to Kafka, allows a message to wait for up to 2 s while the member has commits in flight. A
- * message is held back while the member renews the partition's stored offset. That renewal may in turn wait for another
- * commit, including the write to ZooKeeper of a dual commit.
+ * message is held back while the member refreshes the partition's stored offset. That refresh may in turn wait for
+ * another commit, including the write to ZooKeeper of a dual commit.
  */
-export const renewalHoldsMessageMs = tolerance((history, member: string, { fromMs, toMs }: Period) => {
+export const refreshHoldsMessageMs = tolerance((history, member: string, { fromMs, toMs }: Period) => {
   if (history.rules.commits === 'automatic') return 0;
   if (history.rules.store === 'zookeeper' && history.rules.membership !== 'migrating') return 0;
   let [heldMs, countedUntilMs] = [0, fromMs];

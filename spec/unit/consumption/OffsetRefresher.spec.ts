@@ -85,7 +85,7 @@ async function sceneOn(
     written,
     release: () => member.release().then(written),
     async rounds(count: number) {
-      for (let n = 0; n < count; n += 1) await member.consumption.automaticCommits.renewals.renewQuiet();
+      for (let n = 0; n < count; n += 1) await member.consumption.automaticCommits.refresher.refreshQuiet();
       return written();
     },
     async [Symbol.asyncDispose]() {
@@ -105,7 +105,7 @@ function passMinutes(minutes: number): void {
 afterEach(() => jest.restoreAllMocks().useRealTimers());
 
 describe('with manual commits, a stored offset', () => {
-  it('is renewed with its stored value in each interval without a message or commit, and on release', async () => {
+  it('is refreshed with its stored value in each interval without a message or commit, and on release', async () => {
     await using scene = await sceneOn('2.5');
     expect(await scene.rounds(3)).toEqual([0, 0]);
     await scene.receive();
@@ -122,13 +122,13 @@ describe('with manual commits, a stored offset', () => {
     ['the broker would hide a transaction', '2.4', {}, []],
     ['a hidden transaction would have nothing to commit', '2.4', { offset: 1 }, [1]],
     ['the broker has no transactions', '0.10.2', {}, [0]],
-  ] as const)('is renewed only if that is safe: %s', async (_, kafka, stored, expected) => {
+  ] as const)('is refreshed only if that is safe: %s', async (_, kafka, stored, expected) => {
     await using scene = await sceneOn(kafka);
     Object.assign(scene.stored, stored);
     expect([await scene.rounds(2), await scene.release()]).toEqual([expected, expected]);
   });
 
-  it('is renewed once it has been unchanged for longer than a transaction can stay open', async () => {
+  it('is refreshed once it has been unchanged for longer than a transaction can stay open', async () => {
     await using scene = await sceneOn('2.4');
     await scene.rounds(1);
     await scene.receive();
@@ -136,7 +136,7 @@ describe('with manual commits, a stored offset', () => {
     expect(await scene.rounds(1)).toEqual([0]);
   });
 
-  it('does not replace a commit that is requested during its renewal', async () => {
+  it('does not replace a commit that is requested during its refresh', async () => {
     await using scene = await sceneOn('2.5');
     const { member, coordinator } = scene;
     await scene.rounds(1);
@@ -148,12 +148,12 @@ describe('with manual commits, a stored offset', () => {
         committing = member.controls.commitExactly([{ ...member.at(0), nextOffset: 1 }]);
       return 'respond';
     };
-    await member.consumption.automaticCommits.renewals.renewQuiet();
+    await member.consumption.automaticCommits.refresher.refreshQuiet();
     await committing;
     expect(await scene.rounds(0)).toEqual([0, 1]);
   });
 
-  it('is not renewed by a connector without a group until that connector has committed', async () => {
+  it('is not refreshed by a connector without a group until that connector has committed', async () => {
     await using scene = await sceneOn('2.5', { 'group.membership': 'none' });
     expect(await scene.rounds(2)).toEqual([]);
     await scene.member.controls.commitExactly([{ ...scene.member.at(0), nextOffset: 1 }]);
@@ -161,7 +161,7 @@ describe('with manual commits, a stored offset', () => {
     expect(await scene.rounds(2)).toEqual([1, 1]);
   });
 
-  it('that cannot be renewed causes one warning, and does not block the release of the partition', async () => {
+  it('that cannot be refreshed causes one warning, and does not block the release of the partition', async () => {
     await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 100 });
     scene.coordinator.fate = () => 'silence';
     expect([await scene.rounds(4), await scene.release()]).toEqual([[], []]);
@@ -169,7 +169,7 @@ describe('with manual commits, a stored offset', () => {
   });
 });
 
-describe.each(EVERY_LOOP)('offset renewal and message processing in %s', (loop) => {
+describe.each(EVERY_LOOP)('offset refresh and message processing in %s', (loop) => {
   it('never overlap, no matter how long the partition was idle or the processing takes', async () => {
     await using scene = await sceneOn('2.5', {}, loop);
     scene.stored.offset = 1;
@@ -217,7 +217,7 @@ describe.each(EVERY_LOOP)('offset renewal and message processing in %s', (loop) 
   });
 });
 
-it('a coordinator that does not answer a renewal holds up delivery only briefly', async () => {
+it('a coordinator that does not answer a refresh holds up delivery only briefly', async () => {
   await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 600_000 });
   await scene.rounds(1);
   scene.coordinator.fate = (name) => (name === 'OffsetCommit' ? 'silence' : 'respond');
@@ -227,7 +227,7 @@ it('a coordinator that does not answer a renewal holds up delivery only briefly'
   expect(scene.calls.started).toBe(2);
 });
 
-it('an offset renewal holds back delivery for up to a second while it writes, however long its read took', async () => {
+it('an offset refresh holds back delivery for up to a second while it writes, however long its read took', async () => {
   await using scene = await sceneOn('2.5', { 'offsets.channel.socket.timeout.ms': 600_000 });
   const { member, coordinator, calls } = scene;
   await scene.rounds(1);
@@ -263,7 +263,7 @@ it('an offset renewal holds back delivery for up to a second while it writes, ho
   await until('the delivery', () => calls.started === 2);
 });
 
-it('failed offset renewals are retried with increasing backoff', async () => {
+it('failed offset refreshes are retried with increasing backoff', async () => {
   await using scene = await sceneOn('2.5');
   await scene.rounds(1);
   scene.coordinator.commitErrorCode = () => GROUP_AUTHORIZATION_FAILED;
@@ -277,8 +277,8 @@ it('failed offset renewals are retried with increasing backoff', async () => {
   expect(scene.member.warnings).toEqual([expect.stringContaining('could not be renewed')]);
 });
 
-describe('a renewal and the rebalance listener', () => {
-  it('the listener is called after a renewal in flight has ended', async () => {
+describe('a refresh and the rebalance listener', () => {
+  it('the listener is called after a refresh in flight has ended', async () => {
     const order: string[] = [];
     const listener = { beforeReleasingPartitions: () => void order.push('listener') };
     await using scene = await sceneOn('2.5', {}, 'for await', listener);
@@ -297,7 +297,7 @@ describe('a renewal and the rebalance listener', () => {
     expect(order.slice(0, 3)).toEqual(['write', 'response', 'listener']);
   });
 
-  it('no renewal starts while the partition waits for the listener', async () => {
+  it('no refresh starts while the partition waits for the listener', async () => {
     await using scene = await sceneOn('2.5');
     const { consumption } = scene.member;
     await consumption.stop(consumption.partitions);
@@ -309,7 +309,7 @@ describe('a renewal and the rebalance listener', () => {
   });
 });
 
-it('a renewal that succeeds after three failures causes no further warning', async () => {
+it('a refresh that succeeds after three failures causes no further warning', async () => {
   await using scene = await sceneOn('2.5');
   await scene.rounds(1);
   scene.coordinator.commitErrorCode = () => GROUP_AUTHORIZATION_FAILED;

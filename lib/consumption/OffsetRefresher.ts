@@ -9,41 +9,39 @@ import type { ClaimedPartitions } from './ClaimedPartitions';
 import type { OffsetCommits } from './OffsetCommits';
 import type { Streams } from './Streams';
 
+/* An offset refresh writes a committed offset again unchanged, so that Kafka does not expire it. */
+
 /** The longest time for which a transaction can stay open: the brokers' default for `transaction.max.timeout.ms`. */
 const LONGEST_TRANSACTION_MS = 15 * 60_000;
 /**
- * A renewal writes a committed offset again, so that it does not expire. A warning is logged only after this many
- * renewals in a row have failed, because any rebalance can cause a single failure.
+ * A warning is logged only after this many refreshes in a row have failed, because any rebalance can cause a single
+ * failure.
  */
 const WARN_AT_FAILURES = 3;
 /**
- * How long a renewal may delay the delivery of a message. A renewal reads a committed offset and writes it back, so
- * that the offset does not expire. Delivery is suspended in the meantime. The limit applies separately to the read and
- * to the write.
+ * How long a refresh may delay the delivery of a message. Delivery is suspended while the committed offset is read and
+ * written back. The limit applies separately to the read and to the write.
  */
 const MAX_HOLD_MS = 1_000;
-/**
- * The backoff after a failed attempt to rewrite a committed offset so that it does not expire. The backoff grows
- * because each attempt may delay the partition's messages.
- */
+/** The backoff after a failed refresh. It grows because each attempt may delay the partition's messages. */
 const ATTEMPT_BACKOFF = { firstMs: 500, maxMs: 60_000 };
 /**
  * How often to check whether the application has finished its current messages of a partition. Only then can the
- * partition's committed offset be renewed (written again, so that it does not expire).
+ * partition's committed offset be refreshed.
  */
 const WORK_BACKOFF = { firstMs: 5, maxMs: 200 };
 
 /**
  * What the periodic checks have observed for a partition since its committed offset last changed. It is used to decide
- * when to renew that offset (write it again, so that it does not expire).
+ * when to refresh that offset.
  */
 interface Seen {
   readonly nextOffset: number;
   /** The partition's delivered offset at the last periodic check. */
   deliveredOffset: number | null;
-  /** After this deadline, the offset is renewed even if the partition is still delivering messages. */
+  /** After this deadline, the offset is refreshed even if the partition is still delivering messages. */
   patience: Deadline;
-  /** The number of failed attempts since the last successful renewal. */
+  /** The number of failed attempts since the last successful refresh. */
   attempts: number;
   /** The end of the backoff after a failed attempt. No new attempt starts before it. */
   pause: Deadline | null;
@@ -52,25 +50,25 @@ interface Seen {
 type IsDue = (partition: PartitionTopicInfo, found: FoundOffset) => boolean;
 
 /**
- * Renews committed offsets: writes them again unchanged, so that Kafka does not expire them.
+ * Refreshes committed offsets: writes them again unchanged, so that Kafka does not expire them.
  *
  * Kafka has no conditional commit, and the application may commit through another client, such as a transactional
- * producer. If such a commit came between the renewal's read and its write, the renewal would undo it. To prevent that,
+ * producer. If such a commit came between the refresh's read and its write, the refresh would undo it. To prevent that,
  * no message of the partition is processed from the read until the write has ended. The exception is a slow
- * coordinator: a waiting message is then delivered anyway (see `MAX_HOLD_MS`). Such a renewal can overwrite a newer
+ * coordinator: a waiting message is then delivered anyway (see `MAX_HOLD_MS`). Such a refresh can overwrite a newer
  * commit of the other client, so that a restart repeats messages.
  */
-export class Renewals {
+export class OffsetRefresher {
   readonly #context: Context;
   readonly #partitions: Pick<ClaimedPartitions, 'claim' | 'owned'>;
   readonly #commits: OffsetCommits;
   readonly #streams: Pick<Streams, 'activityOf'>;
   readonly #seen = new WeakMap<PartitionTopicInfo, Seen>();
   /**
-   * The partitions whose committed offsets are being written again right now, so that they do not expire. Delivery is
-   * suspended for these partitions, but resumes early if the requests are slow.
+   * The partitions whose committed offsets are being refreshed right now. Delivery is suspended for these partitions,
+   * but resumes early if the requests are slow.
    */
-  readonly #renewing = new Set<PartitionTopicInfo>();
+  readonly #refreshing = new Set<PartitionTopicInfo>();
   #failures = 0;
 
   constructor(
@@ -86,15 +84,15 @@ export class Renewals {
   }
 
   /**
-   * Writes committed offsets again, so that Kafka does not expire them. An offset is written if its partition has been
-   * idle since the last call, or if the offset has not changed for a long time. Never rejects.
+   * Refreshes a committed offset if its partition has been idle since the last call, or if the offset has not changed
+   * for a long time. Never rejects.
    */
-  async renewQuiet(): Promise<void> {
-    // Step 1: read the committed offsets, and find those that must be written again so that they do not expire.
+  async refreshQuiet(): Promise<void> {
+    // Step 1: read the committed offsets, and find those that must be refreshed.
     // Delivery continues during this read, so an unavailable coordinator does not stop any partition.
     const isOnlooker = this.#isOnlooker;
     const due: PartitionTopicInfo[] = [];
-    const running = this.#partitions.owned.filter((one) => mayRenew(one) && !this.#renewing.has(one));
+    const running = this.#partitions.owned.filter((one) => mayRefresh(one) && !this.#refreshing.has(one));
     const hasRead = await this.#exchange(running, (partition, found) => {
       if (this.#review(partition, found, isOnlooker)) due.push(partition);
       return false;
@@ -102,33 +100,33 @@ export class Renewals {
     const hasFailedWrite = running.some((one) => (this.#seen.get(one)?.attempts ?? 0) > 0);
     if (hasRead && !hasFailedWrite) this.#failures = 0;
 
-    // Step 2: renew the offsets that are due. For each, suspend the partition's delivery, read the offset again, and
-    // write it back. Idle partitions are renewed together. A busy partition is renewed separately, once the application
-    // has finished its current messages.
+    // Step 2: refresh the offsets that are due. For each, suspend the partition's delivery, read the offset again, and
+    // write it back. Idle partitions are refreshed together. A busy partition is refreshed separately, once the
+    // application has finished its current messages.
     const idle = due.filter((partition) => this.#isIdle(partition));
-    for (const partition of due) if (!this.#isIdle(partition)) void this.#renewSeen([partition]);
-    await this.#renewSeen(idle);
+    for (const partition of due) if (!this.#isIdle(partition)) void this.#refreshSeen([partition]);
+    await this.#refreshSeen(idle);
   }
 
   /**
-   * Immediately writes the committed offsets of these partitions again, so that Kafka does not expire them. Skips
-   * partitions whose messages are being processed. Never rejects.
+   * Refreshes the committed offsets of these partitions at once. Skips partitions whose messages are being processed.
+   * Never rejects.
    */
-  async renewNow(partitions: readonly PartitionTopicInfo[] = this.#partitions.owned): Promise<void> {
+  async refreshNow(partitions: readonly PartitionTopicInfo[] = this.#partitions.owned): Promise<void> {
     if (this.#isOnlooker) return;
     const idle = partitions.filter((one) => this.#isIdle(one) && one.state !== 'awaitingListener');
     const isDue: IsDue = (partition, found) => !this.#mayBePending(partition, found);
     // Delivery needs to be suspended only if a partition is still running. Stopped partitions deliver no more messages.
-    if (idle.some(({ isRunning }) => isRunning)) await this.#renewHeld(idle, isDue);
+    if (idle.some(({ isRunning }) => isRunning)) await this.#refreshHeld(idle, isDue);
     else await this.#exchange(idle, isDue);
   }
 
   /**
-   * Waits until the committed offsets of these partitions are no longer being renewed (written again, so that they do
-   * not expire). Waits for at most `MAX_HOLD_MS`.
+   * Waits until the committed offsets of these partitions are no longer being refreshed. Waits for at most
+   * `MAX_HOLD_MS`.
    */
   async untilEnded(partitions: readonly PartitionTopicInfo[]): Promise<void> {
-    if (!partitions.some((partition) => this.#renewing.has(partition))) return;
+    if (!partitions.some((partition) => this.#refreshing.has(partition))) return;
     await new Deadline(MAX_HOLD_MS).run(() => this.#commits.finished()).catch(() => undefined);
   }
 
@@ -161,8 +159,7 @@ export class Renewals {
   }
 
   /**
-   * Records the committed offset that a periodic check has read. Returns true if the offset should now be written
-   * again, so that it does not expire.
+   * Records the committed offset that a periodic check has read. Returns true if the offset should now be refreshed.
    */
   #review(partition: PartitionTopicInfo, found: FoundOffset, isOnlooker: boolean): boolean {
     const { reader } = partition;
@@ -190,17 +187,17 @@ export class Renewals {
   }
 
   /**
-   * Writes again the committed offsets that the periodic check (`#review`) has found to be due. Skips any offset that
+   * Refreshes the committed offsets that the periodic check (`#review`) has found to be due. Skips any offset that
    * has changed since that check.
    */
-  async #renewSeen(partitions: readonly PartitionTopicInfo[]): Promise<void> {
+  async #refreshSeen(partitions: readonly PartitionTopicInfo[]): Promise<void> {
     const isUnchanged: IsDue = (partition, { nextOffset }) =>
-      mayRenew(partition) && this.#seen.get(partition)?.nextOffset === nextOffset;
-    const renewed = await this.#renewHeld(partitions, isUnchanged);
+      mayRefresh(partition) && this.#seen.get(partition)?.nextOffset === nextOffset;
+    const refreshed = await this.#refreshHeld(partitions, isUnchanged);
     for (const partition of partitions) {
       const seen = this.#seen.get(partition);
       if (seen === undefined) continue;
-      if (renewed.has(partition)) {
+      if (refreshed.has(partition)) {
         this.#startAt(partition, seen.nextOffset);
         continue;
       }
@@ -210,24 +207,24 @@ export class Renewals {
   }
 
   /**
-   * Writes committed offsets again, so that they do not expire. First it suspends delivery, and waits for the
-   * application to finish its current messages. Returns the partitions whose offsets were written.
+   * Refreshes committed offsets. First it suspends delivery, and waits for the application to finish its current
+   * messages. Returns the partitions whose offsets were written.
    */
-  async #renewHeld(
+  async #refreshHeld(
     wanted: readonly PartitionTopicInfo[],
     isDue: IsDue,
   ): Promise<ReadonlySet<PartitionTopicInfo>> {
-    const partitions = wanted.filter((partition) => !this.#renewing.has(partition));
+    const partitions = wanted.filter((partition) => !this.#refreshing.has(partition));
     const written = new Set<PartitionTopicInfo>();
     if (partitions.length === 0) return written;
     for (const partition of partitions) {
-      this.#renewing.add(partition);
+      this.#refreshing.add(partition);
       partition.setHeld(true);
     }
     let limit: NodeJS.Timeout | undefined;
-    // Delivering messages matters more than renewing offsets. So if the renewal takes longer than `MAX_HOLD_MS`, resume
-    // delivery for each partition that has a message waiting. Partitions without messages lose nothing by staying
-    // suspended.
+    // Delivering messages matters more than refreshing offsets. So if the refresh takes longer than `MAX_HOLD_MS`,
+    // resume delivery for each partition that has a message waiting. Partitions without messages lose nothing by
+    // staying suspended.
     const restartLimit = (): void => {
       clearInterval(limit);
       limit = setInterval(() => {
@@ -251,7 +248,7 @@ export class Renewals {
     } finally {
       clearInterval(limit);
       for (const partition of partitions) {
-        this.#renewing.delete(partition);
+        this.#refreshing.delete(partition);
         if (partition.isHeld) partition.setHeld(false);
       }
     }
@@ -288,7 +285,7 @@ export class Renewals {
     // Allow half of the timeout each for the read and the write, so that together they take no longer than a commit.
     const deadline = new Deadline(config['offsets.channel.socket.timeout.ms'] / 2);
     try {
-      await this.#commits.renew(store, partitions, isDue, deadline);
+      await this.#commits.refresh(store, partitions, isDue, deadline);
       return true;
     } catch (error) {
       const text =
@@ -308,10 +305,10 @@ export class Renewals {
 }
 
 /**
- * Returns true if the partition's committed offset may be renewed periodically (written again, so that it does not
- * expire). That is not allowed while a rebalance is assigning or revoking the partition. The application's rebalance
- * listener may then be committing through another client, and a renewal could overwrite that commit.
+ * Returns true if the partition's committed offset may be refreshed periodically. That is not allowed while a rebalance
+ * is assigning or revoking the partition. The application's rebalance listener may then be committing through another
+ * client, and a refresh could overwrite that commit.
  */
-function mayRenew({ state }: PartitionTopicInfo): boolean {
+function mayRefresh({ state }: PartitionTopicInfo): boolean {
   return state === 'reading' || state === 'listenerFailed';
 }

@@ -17,7 +17,7 @@ const MANUAL: Partial<ConnectorConfig> = {
   'offsets.channel.socket.timeout.ms': 30_000,
 };
 
-const RENEWED = { partition: 0, offset: '1', metadata: 'theirs' };
+const REFRESHED = { partition: 0, offset: '1', metadata: 'theirs' };
 
 /**
  * Another client commits both partitions. When the member leaves, the second one is part of an open transaction.
@@ -84,7 +84,7 @@ describe('quiet partitions keep the offsets of a transactional producer for long
       'auto.commit.interval.ms': 5_000,
       'zookeeper.session.timeout.ms': 30_000,
     };
-    expect(await play(cluster, { properties })).toEqual(RENEWED);
+    expect(await play(cluster, { properties })).toEqual(REFRESHED);
   });
 
   it("when the last member with Kafka 4's protocol leaves", async () => {
@@ -96,6 +96,6 @@ describe('quiet partitions keep the offsets of a transactional producer for long
     });
     expect(
       await play(cluster, { membership: 'coordinator', properties: { 'group.protocol': 'consumer' } }),
-    ).toEqual(RENEWED);
+    ).toEqual(REFRESHED);
   });
 });
