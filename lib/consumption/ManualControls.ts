@@ -255,7 +255,7 @@ export class ManualControls {
    * be assigned to this member again.
    */
   async #lookUp(partition: PartitionTopicInfo, place: LogPlace): Promise<number | null> {
-    const { claims } = partition;
+    const { claimCount } = partition;
     const { cluster } = this.#consumption.claimed.claim as Claim;
     const { config, signal } = this.#context;
     // With `read_committed`, a search by time would end at the start of an older transaction that is still open.
@@ -266,7 +266,7 @@ export class ManualControls {
     sources.set(cluster, source);
     const [result] = await Promise.allSettled([lookUpOffset<TopicPartition>(partition, place, source)]);
     if (signal.aborted) throw closedError();
-    if (!partition.isOwned || partition.claims !== claims) return null;
+    if (!partition.isOwned || partition.claimCount !== claimCount) return null;
     if (result.status === 'rejected') throw result.reason;
     if (ConnectorError.is(result.value)) throw result.value;
     return result.value.offset;
@@ -295,9 +295,9 @@ export class ManualControls {
   #commitWhenProcessed(stream: ConnectorStream): void {
     if (stream.inProgress === null) return;
     const { partition, offset } = stream.inProgress;
-    const { jumps } = partition.reader;
+    const { seekCount } = partition.reader;
     stream.whenProcessed(() => {
-      if (!partition.isOwned || partition.reader.jumps !== jumps) return;
+      if (!partition.isOwned || partition.reader.seekCount !== seekCount) return;
       this.#commitLate([partition], `the message at offset ${offset} of ${keyOf(partition)}`);
     });
   }

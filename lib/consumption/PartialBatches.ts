@@ -5,7 +5,7 @@ import type { PartitionTopicInfo } from '../stream/partition/PartitionTopicInfo'
 /** The highest offset that the application has committed explicitly since the partition's last seek or reset. */
 interface ExactCommit {
   readonly nextOffset: number;
-  readonly jumps: number;
+  readonly seekCount: number;
   /**
    * Set if the application committed `nextOffset` in the middle of a batch that it was processing. The value is the
    * offset after that batch's last message. Otherwise null.
@@ -32,19 +32,19 @@ export class PartialBatches {
   }
 
   onExactCommit(partition: PartitionTopicInfo, nextOffset: number): void {
-    const { jumps, processedOffset, receivedOffset } = partition.reader;
+    const { seekCount, processedOffset, receivedOffset } = partition.reader;
     const last = this.#commits.get(partition);
     // Ignore this commit unless its offset is higher than that of the previous one. Commits can come out of order,
     // because concurrent batches may finish in any order.
-    if (last?.jumps === jumps && last.nextOffset >= nextOffset) return;
+    if (last?.seekCount === seekCount && last.nextOffset >= nextOffset) return;
     // Suppose that the application committed 15 in the middle of a batch that ends at 20 (`leftEnd`), returned from
     // that batch, and now commits 25. Keep the record of the commit of 15 (`last`). The next automatic commit needs it
     // to warn that the rest of that batch may have been skipped.
-    const leftEnd = last?.jumps === jumps ? (last.batchEnd ?? Infinity) : Infinity;
+    const leftEnd = last?.seekCount === seekCount ? (last.batchEnd ?? Infinity) : Infinity;
     if ((processedOffset ?? 0) >= leftEnd && nextOffset > leftEnd) return;
     const end = receivedOffset ?? 0;
     const isInside = nextOffset > (processedOffset ?? end) && nextOffset < end;
-    this.#commits.set(partition, { nextOffset, jumps, batchEnd: isInside ? end : null });
+    this.#commits.set(partition, { nextOffset, seekCount, batchEnd: isInside ? end : null });
   }
 
   /**
@@ -58,7 +58,7 @@ export class PartialBatches {
 
   onAutomaticCommit(partition: PartitionTopicInfo): void {
     const last = this.#commits.get(partition);
-    if (last?.jumps !== partition.reader.jumps) return;
+    if (last?.seekCount !== partition.reader.seekCount) return;
     const { nextOffset, batchEnd } = last;
     if (batchEnd === null || (partition.reader.processedOffset ?? 0) < batchEnd) return;
     last.batchEnd = null;

@@ -9,7 +9,7 @@ type Settings = Pick<LoopSettings, 'threadId' | 'logger'>;
 interface Break {
   readonly offset: number;
   /** The partition's count of seeks and resets. After another one, the same offset is read anew, so counting starts over. */
-  readonly jumps: number;
+  readonly seekCount: number;
   /** How many times in a row a loop was left there. */
   readonly count: number;
 }
@@ -40,17 +40,17 @@ export class RedeliveryAfterBreak {
    * @throws ConnectorError LOOP_LEFT_TWICE
    */
   repeat(partition: PartitionTopicInfo, firstOffset: number): void {
-    const { jumps } = partition.reader;
+    const { seekCount } = partition.reader;
     const position = partition.repeatUnfinished();
     // If the position has moved back to where the log was truncated, the next loop gets a different message.
-    const isTruncated = partition.reader.jumps !== jumps;
+    const isTruncated = partition.reader.seekCount !== seekCount;
     if (position === null || !partition.isOwned || isTruncated) return;
     this.#failures.add([partition]);
     // The position can be at a transaction marker before the message, or inside a batch that was partly committed.
     const offset = Math.max(position, firstOffset);
     const last = this.#breaks.get(partition);
-    const count = last?.offset === offset && last.jumps === jumps ? last.count + 1 : 1;
-    this.#breaks.set(partition, { offset, jumps, count });
+    const count = last?.offset === offset && last.seekCount === seekCount ? last.count + 1 : 1;
+    this.#breaks.set(partition, { offset, seekCount, count });
     if (count === 2) {
       const context = { topic: partition.topic, partition: partition.partition, offset };
       throw new ConnectorError('LOOP_LEFT_TWICE', this.#describe('left twice', partition, offset), context);

@@ -116,7 +116,8 @@ describe('a fetch session', () => {
       const active = [a0, a1, b0];
       for (const one of active) one.requested = null;
       const requested = wanted.map(
-        (assigned) => (assigned.requested = { assigned, revision: 0, offset: 0, maxBytes: 1, loanBytes: 0 }),
+        (assigned) =>
+          (assigned.requested = { assigned, restartCount: 0, offset: 0, maxBytes: 1, loanBytes: 0 }),
       );
       session.restartIfOutdated(active, version);
       session.contentFor(active, requested);

@@ -6,7 +6,7 @@ import { feed, infoOf, queueOf } from './support/parts';
 /** Stores a position if necessary, as a commit does. */
 function commit(info: PartitionTopicInfo, nextOffset: number): boolean {
   if (!info.commits.needs(nextOffset)) return false;
-  info.commits.stored(nextOffset, info.reader.jumps);
+  info.commits.stored(nextOffset, info.reader.seekCount);
   return true;
 }
 
@@ -73,9 +73,9 @@ describe('PartitionTopicInfo', () => {
 
   it('allows a lower commit after a seek, even if a commit from before the seek finishes later', () => {
     const info = infoOf(queue, { stored: 7 });
-    const { jumps } = info.reader;
+    const { seekCount } = info.reader;
     info.seek(3);
-    info.commits.stored(20, jumps);
+    info.commits.stored(20, seekCount);
     expect([info.commits.storedOffset, info.commits.needs(4), info.commits.needs(20)]).toEqual([
       20,
       true,

@@ -35,7 +35,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 /** A fetch that was sent and has no response yet. */
 interface Asked {
   readonly info: PartitionTopicInfo;
-  readonly revision: number;
+  readonly restartCount: number;
   readonly from: number;
 }
 
@@ -67,7 +67,7 @@ class Model {
         this.count = one.count;
         for (const info of this.infos) {
           if (info.isPaused || info.failure !== null || !this.queue.accepts(info)) continue;
-          this.asked.push({ info, revision: info.fetch.revision, from: info.fetch.offset ?? 0 });
+          this.asked.push({ info, restartCount: info.fetch.restartCount, from: info.fetch.offset ?? 0 });
         }
         return;
       case 'response':
@@ -112,8 +112,8 @@ class Model {
   }
 
   #respond(): void {
-    for (const { info, revision, from } of this.asked) {
-      if (revision !== info.fetch.revision) continue;
+    for (const { info, restartCount, from } of this.asked) {
+      if (restartCount !== info.fetch.restartCount) continue;
       const offsets = OFFSETS.filter((offset) => offset >= from).slice(0, this.count);
       if (offsets.length === 0) continue;
       const records = messageSet(offsets.map((offset) => ({ offset, value: Buffer.from(String(offset)) })));

@@ -223,9 +223,9 @@ function read({ writer, firstOffset, entries, abortedTransactions }: Log, draw: 
   }
 
   function deliver(): void {
-    const { jumps } = reader;
+    const { seekCount } = reader;
     const last = take(decoder).at(-1);
-    if (jumps !== reader.jumps) return;
+    if (seekCount !== reader.seekCount) return;
     if (last !== undefined) reader.markProcessed(last.offset + 1);
     try {
       partition.catchUp();

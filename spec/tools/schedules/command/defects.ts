@@ -480,7 +480,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'late commit after a seek',
     searchFrom: 670,
     rule: 'commits are stored',
-    edits: [{ file: MANUAL, find: ' || partition.reader.jumps !== jumps', replace: '' }],
+    edits: [{ file: MANUAL, find: ' || partition.reader.seekCount !== seekCount', replace: '' }],
   },
   {
     name: 'a batch that stops for a drain counts as done',
