@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 /**
  * How long work may run before it yields to the event loop. Without yielding, a fetch response with many partitions,
@@ -18,7 +18,7 @@ export class WorkSlice {
 
   /** Yields to the event loop, and then starts a new slice. */
   async next(): Promise<void> {
-    await nextTurn();
+    await yieldToEventLoop();
     this.#sinceMs = performance.now();
   }
 }

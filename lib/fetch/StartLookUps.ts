@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import type { Cluster } from '../cluster/Cluster';
 import type { Context } from '../config/Context';
@@ -48,7 +48,7 @@ export class StartLookUps {
   async #lookUp(): Promise<void> {
     const { broker, codecs, pool, onReset } = this.#settings;
     // Let the other partitions of the same assignment arrive, so that all share their requests.
-    await nextTurn();
+    await yieldToEventLoop();
     const added = this.#waiting.splice(0);
     const connection = await pool.take(broker, this.#context.signal);
     try {

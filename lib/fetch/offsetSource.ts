@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import type { Cluster } from '../cluster/Cluster';
 import { ConnectorError } from '../common/errors';
@@ -56,7 +56,7 @@ export function askedTogether<P extends TopicPartition, Q = OffsetQuery['time'],
   const openAnother = (): Map<string, Question<P, Q, R>> => {
     const questions = new Map<string, Question<P, Q, R>>();
     open.add(questions);
-    nextTurn()
+    yieldToEventLoop()
       .then(() => {
         open.delete(questions);
         return send(questions);

@@ -24,11 +24,11 @@ export function roundRobinAssignor(order: SubscriberOrder, rankOf: (at: TopicPar
       const lists = new Set(topics.map(({ subscribers }) => subscribers));
       const circle = [...new Set([...lists].flat())].sort(order);
       const assignment: Assignment = new Map(topics.map(({ topic }) => [topic, new Map<number, string>()]));
-      let turn = 0;
+      let start = 0;
       for (const { topic, partition, candidates } of wanted) {
-        const { id, index } = nextInCircle(circle, turn, candidates);
+        const { id, index } = nextInCircle(circle, start, candidates);
         assignment.get(topic)?.set(partition, id);
-        turn = index + 1;
+        start = index + 1;
       }
       return assignment;
     },
@@ -40,14 +40,14 @@ function compareByName(a: TopicPartition, b: TopicPartition): number {
   return a.partition - b.partition;
 }
 
-/** Returns the first id in `circle` that is in `candidates`, searching from the index `turn` and wrapping around. */
+/** Returns the first id in `circle` that is in `candidates`, searching from the index `start` and wrapping around. */
 function nextInCircle(
   circle: readonly string[],
-  turn: number,
+  start: number,
   candidates: ReadonlySet<string>,
 ): { readonly id: string; readonly index: number } {
   for (let step = 0; step < circle.length; step++) {
-    const index = (turn + step) % circle.length;
+    const index = (start + step) % circle.length;
     const id = circle[index];
     if (id !== undefined && candidates.has(id)) return { id, index };
   }

@@ -25,7 +25,7 @@ const AFTER_FAILURE = { firstMs: 50, maxMs: 2_000 };
  * read is delayed by the same time, to give ZooKeeper a chance to connect. ZooKeeper has more precise information about
  * the phase.
  */
-const MARKS_INTERVAL_MS = 1_000;
+const PHASE_METADATA_INTERVAL_MS = 1_000;
 
 export interface PhaseWatchOptions
   extends Pick<GroupMembershipOptions, 'openSession'>, Pick<MigrationControllerOptions, 'generation'> {
@@ -223,7 +223,7 @@ export class PhaseWatch {
     const { logger, signal } = this.#context;
     const isNeeded = (): boolean => this.nodes === null && readsThrough(this.phase) !== 'coordinator';
     while (!this.#isOver()) {
-      await delay(MARKS_INTERVAL_MS, signal);
+      await delay(PHASE_METADATA_INTERVAL_MS, signal);
       if (this.#isOver() || !isNeeded()) continue;
       try {
         const phase = phaseInMetadata(await this.#options.kafka.offsets());

@@ -44,9 +44,9 @@ function expand(key: Buffer): Buffer {
   const permuted = (value: number): number => PERMUTATION.readUInt8(value & 0xff);
   for (let at = key.length; at < EXPANDED_BYTES; at++)
     expanded[at] = permuted(byte(at - 1) + byte(at - key.length));
-  const turn = EXPANDED_BYTES - key.length;
-  expanded[turn] = permuted(byte(turn));
-  for (let at = turn - 1; at >= 0; at--) expanded[at] = permuted(byte(at + 1) ^ byte(at + key.length));
+  const last = EXPANDED_BYTES - key.length;
+  expanded[last] = permuted(byte(last));
+  for (let at = last - 1; at >= 0; at--) expanded[at] = permuted(byte(at + 1) ^ byte(at + key.length));
   return expanded;
 }
 

@@ -12,7 +12,7 @@ export interface PolledStream {
   /** True if the stream has not been handed to the application yet, so the application cannot read from it. */
   readonly isWithheld: boolean;
   /**
-   * Marks the stream as left out of the assignment, or clears that mark. A stream is left out when the application
+   * Sets whether the stream is left out of the assignment. A stream is left out when the application
    * stops reading it. It then gets no partitions until a later rebalance includes it again.
    */
   setLeftOut(isLeftOut: boolean): void;
