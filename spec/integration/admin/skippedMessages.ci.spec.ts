@@ -222,6 +222,15 @@ describe('a file without log ids', () => {
     });
   });
 
+  it('with an offset beyond the end has advice that imports nothing of that topic', async () => {
+    await run('delete-group --execute');
+    const { code, stderr } = await load('other,0,0\nt,0,50\nt,1,3');
+    expect([code, stderr]).toEqual([2, containing('t/0 ends at 10, not 50')]);
+    await load('other,0,0\nt,0,50\nt,1,3', ` ${/select instead (.*)/.exec(stderr)?.[1]}`);
+    await run(/reset-offsets .*/.exec(stderr)?.[0] ?? '');
+    expect(await offsets()).toBe('other,0,0\nt,0,0\nt,1,0\n');
+  });
+
   it('has the topics and partitions named that it lacks', async () => {
     await reset('-t t:1 -t other --to-earliest');
     expect((await load('t,0,2')).stderr).toContain(
