@@ -57,7 +57,7 @@ function warnOfLaterOffsets(
 ): void {
   for (const store of STORES) {
     // After a migration, later offsets in ZooKeeper are those of old members, which may have skipped messages.
-    if (store === 'zookeeper' && hasMoved(record.kafka?.mark ?? null)) continue;
+    if (store === 'zookeeper' && hasMoved(record.kafka?.phase ?? null)) continue;
     const stored = positionsIn(record, store);
     const behind = exported.filter((at) =>
       stored.get(keyOf(at))?.some((other) => rankOf(other) > rankOf(at)),

@@ -38,7 +38,7 @@ export interface GroupInKafka extends CoordinatedMembers {
    * The migration phase that members have recorded in the metadata of their committed offsets, or null if there is
    * none.
    */
-  readonly mark: ReturnType<typeof phaseInMetadata>;
+  readonly phase: ReturnType<typeof phaseInMetadata>;
 }
 
 export interface KafkaScope extends Scope {
@@ -140,7 +140,7 @@ async function readOffsets(
   broker: BrokerEndpoint,
   group: string,
   topics: readonly string[] | 'all',
-): Promise<Pick<GroupInKafka, 'offsets' | 'mark'>> {
+): Promise<Pick<GroupInKafka, 'offsets' | 'phase'>> {
   const { pool } = access.cluster;
   let stored: readonly StoredPartition[] = [];
   if ((await pool.versionsOf(broker)).of(OFFSET_FETCH) !== 1) {
@@ -168,5 +168,5 @@ async function readOffsets(
       isOutdated: false,
     };
   });
-  return { offsets, mark: phaseInMetadata(stored) };
+  return { offsets, phase: phaseInMetadata(stored) };
 }

@@ -14,7 +14,7 @@ export function phaseOf({ zookeeper, kafka, hasNodes }: GroupRecord): MigrationP
   if (zookeeper?.migration != null) return zookeeper.migration.state.phase;
   // `migrate finish` deletes all znodes of the group, so afterwards only Kafka knows the phase. If the group has any
   // znodes now, members have joined through ZooKeeper again, and the phase in Kafka no longer applies.
-  return hasNodes === true ? null : (kafka?.mark ?? null);
+  return hasNodes === true ? null : (kafka?.phase ?? null);
 }
 
 /** True if the group has switched to the coordinator, and its offsets have not been moved back to ZooKeeper. */

@@ -137,7 +137,7 @@ async function unrecordedPhase(
   isFinishing: boolean,
 ): Promise<MigrationPhase> {
   const { group, zookeeper, kafka, hasNodes } = record;
-  if (hasNodes === null && kafka?.mark != null) return kafka.mark;
+  if (hasNodes === null && kafka?.phase != null) return kafka.phase;
   const nodes = nodesOf(access, group);
   if (hasNodes !== false && zookeeper === null) assertComplete(record);
   // Return early if possible. `withKafkaGroup` looks up the coordinator, which can make the brokers create
