@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, rename, rm } from 'node:fs/promises';
+import { cp, mkdir, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
@@ -44,9 +44,27 @@ async function buildLib(commit: string, build: string): Promise<void> {
     await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
     await run('tar', ['-xf', archive], { cwd: sources });
     await compile(sources, 'tsconfig.build.json', 'dist');
+    await installChangedDependencies(sources, build);
     // Rename last, so that an interrupted build is not mistaken for a finished one.
     await rename(path.join(sources, 'dist'), path.join(build, 'lib'));
   } finally {
     await rm(sources, { recursive: true });
   }
+}
+
+/**
+ * Gives a build its own version of each dependency that has changed since. With a newer one it might take a slower path,
+ * which would hide a regression.
+ */
+async function installChangedDependencies(sources: string, build: string): Promise<void> {
+  const current = await dependenciesOf(ROOT);
+  const changed = (await dependenciesOf(sources)).filter((one) => !current.includes(one));
+  if (changed.length > 0)
+    await run('npm', ['install', '--no-save', '--ignore-scripts', '--prefix', build, ...changed]);
+}
+
+async function dependenciesOf(folder: string): Promise<string[]> {
+  const manifest = await readFile(path.join(folder, 'package.json'), 'utf8');
+  const { dependencies } = JSON.parse(manifest) as { dependencies: Record<string, string> };
+  return Object.entries(dependencies).map(([name, version]) => `${name}@${version}`);
 }
