@@ -7,13 +7,13 @@ import { hasMoved, phaseOf } from './groups/migrationState';
 import {
   assertStoresAgree,
   byPartition,
-  positionsIn,
-  positionsOf,
+  committedOffsetsIn,
+  committedOffsetsOf,
   rankOf,
   STORES,
   warnOfIgnoredStorage,
-  type Position,
-} from './groups/positions';
+  type CommittedOffsetInStore,
+} from './groups/committedOffsets';
 import { assertComplete, assertExists, readGroup, type GroupRecord } from './groups/readGroups';
 import { logIdsOf, withLogId } from './logIds';
 import type { ExportedOffset } from './types';
@@ -24,18 +24,18 @@ export async function exportOffsets(access: ClusterAccess, group: string): Promi
   assertExists(access, record);
   if (storage === null || record[storage] === null || phaseOf(record) !== null) assertComplete(record);
   warnOfIgnoredStorage(access, record);
-  const all = [...positionsOf(record, storage).values()];
+  const all = [...committedOffsetsOf(record, storage).values()];
   // Omit the offsets of partitions that no longer exist, because importing them would fail. Without brokers, omit
   // at least the znodes that no topic can be named after, such as `=1+1`, which a spreadsheet would evaluate.
-  const positions = all.filter(([at]) => orNull(metadata)?.has(at) ?? isLegalTopicName(at.topic));
-  if (positions.length < all.length)
+  const committed = all.filter(([at]) => orNull(metadata)?.has(at) ?? isLegalTopicName(at.topic));
+  if (committed.length < all.length)
     logger.warn(
-      `${all.length - positions.length} offsets are left out, because their partitions do not exist`,
+      `${all.length - committed.length} offsets are left out, because their partitions do not exist`,
     );
   if (all.length === 0)
     logger.warn(`group ${excerpt(group)} has no offsets${storage === null ? '' : ` in ${storage}`}`);
-  assertStoresAgree(positions);
-  const offsets = positions.map(([at]) => at).sort(byPartition);
+  assertStoresAgree(committed);
+  const offsets = committed.map(([at]) => at).sort(byPartition);
   warnOfLaterOffsets(access, record, offsets);
   // These offsets are not left out, because exporting and importing them is how a group moves to a copy of its log.
   for (const topic of new Set(offsets.flatMap((at) => (at.isOutdated ? at.topic : []))))
@@ -53,12 +53,12 @@ export async function exportOffsets(access: ClusterAccess, group: string): Promi
 function warnOfLaterOffsets(
   { logger }: ClusterAccess,
   record: GroupRecord,
-  exported: readonly Position[],
+  exported: readonly CommittedOffsetInStore[],
 ): void {
   for (const store of STORES) {
     // After a migration, later offsets in ZooKeeper are those of old members, which may have skipped messages.
     if (store === 'zookeeper' && hasMoved(record.kafka?.phase ?? null)) continue;
-    const stored = positionsIn(record, store);
+    const stored = committedOffsetsIn(record, store);
     const behind = exported.filter((at) =>
       stored.get(keyOf(at))?.some((other) => rankOf(other) > rankOf(at)),
     );

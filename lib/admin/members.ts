@@ -10,7 +10,7 @@ import { LEAVE_BY_INSTANCE_ID, LEAVE_GROUP, removeMemberRequest } from '../kafka
 import type { ClusterAccess } from './cluster/ClusterAccess';
 import { groupError } from './groups/Coordinators';
 import { coordinatedGroupOf } from './groups/migrationState';
-import { byPartition, kindOf } from './groups/positions';
+import { byPartition, kindOf } from './groups/committedOffsets';
 import {
   assertComplete,
   assertExists,

@@ -1,7 +1,7 @@
 import { groupBy } from '../common/groupBy';
 import { keyOf } from '../common/partitionNames';
 import type { GroupSnapshot } from './describe';
-import { offsetKey } from './groups/positions';
+import { offsetKey } from './groups/committedOffsets';
 import type { GroupDescription, PartitionDescription } from './types';
 
 /*

@@ -12,7 +12,7 @@ import { unknownTopic } from './cluster/logOffsets';
 import { topicsOfMembers } from './groups/coordinatedMembers';
 import type { GroupInKafka } from './groups/kafkaGroups';
 import { hasMoved, isUnderWay, notMigrating, phaseOf } from './groups/migrationState';
-import { byPartition, kindOf } from './groups/positions';
+import { byPartition, kindOf } from './groups/committedOffsets';
 import {
   assertExists,
   membersOf,

@@ -1,6 +1,6 @@
 import type { OffsetsStorage } from '../types';
 import { hasMoved, phaseOf } from './migrationState';
-import { kindOf } from './positions';
+import { kindOf } from './committedOffsets';
 import { membersOf, type GroupRecord } from './readGroups';
 
 /* Decides which of a group's figures are unknown because ZooKeeper or the coordinator could not be read. */

@@ -11,7 +11,7 @@ import type { Store } from '../../group/migration/phases';
 import { phaseWithoutState } from '../../group/migration/phaseWithoutState';
 import type { AdminSetup, ClusterAccess } from '../cluster/ClusterAccess';
 import { coordinatedGroupOf, hasMoved, validStoreOf } from '../groups/migrationState';
-import { byPartition, STORES } from '../groups/positions';
+import { byPartition, STORES } from '../groups/committedOffsets';
 import {
   assertComplete,
   assertExists,

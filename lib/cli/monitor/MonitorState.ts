@@ -1,5 +1,5 @@
 import { isListComplete } from '../../admin/describe';
-import { STORES } from '../../admin/groups/positions';
+import { STORES } from '../../admin/groups/committedOffsets';
 import type { Survey } from '../../admin/survey';
 import type { MonotonicMs } from '../../common/delay';
 import { ConnectorError } from '../../common/errors';

@@ -34,10 +34,10 @@ function play(story: Story): Poll[] {
   for (let second = 0; second <= seconds; second += 1) {
     if (second >= commitAt && canCommit(second)) [offset, commitAt] = [readAt(second), second + commitEvery];
     if (second % pollEvery !== 0 || !(canPoll(second) || story.isPartlyRead)) continue;
-    const position = canPoll(second) ? { offset, end: 10 * second + 5, isDone: false, isEmpty: false } : null;
-    const partitions = new Map([['t/0', { topic: 't', isSubscribed: true, position }]]);
+    const offsets = canPoll(second) ? { offset, end: 10 * second + 5, isDone: false, isEmpty: false } : null;
+    const partitions = new Map([['t/0', { topic: 't', isSubscribed: true, offsets }]]);
     judgement = judge(judgement, { atMs: 1000 * second, hasMembers: true, partitions, givenIntervalMs });
-    if (position !== null) polls.push({ second, verdict: judgement.verdict });
+    if (offsets !== null) polls.push({ second, verdict: judgement.verdict });
   }
   return polls;
 }

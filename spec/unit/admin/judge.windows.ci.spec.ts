@@ -20,8 +20,8 @@ function play(commits: readonly Commit[], givenSeconds?: number, from = 0): Poll
   let judgement: Judgement | undefined;
   for (let second = from; second < (commits.at(-1)?.[0] ?? 0) + 5; second += 5) {
     const offset = commits.findLast(([at]) => at <= second)?.[1] ?? 0;
-    const position = { offset, end: second + 1, isDone: false, isEmpty: false };
-    const partitions = new Map([['t/0', { topic: 't', isSubscribed: true, position }]]);
+    const offsets = { offset, end: second + 1, isDone: false, isEmpty: false };
+    const partitions = new Map([['t/0', { topic: 't', isSubscribed: true, offsets }]]);
     judgement = judge(judgement, { atMs: 1000 * second, hasMembers: true, partitions, givenIntervalMs });
     polls.push({ second, verdict: judgement.verdict });
   }

@@ -11,14 +11,17 @@ import { hasMoved, onlyAtCoordinator, phaseOf, validStoreOf } from './migrationS
 import type { GroupRecord } from './readGroups';
 import type { StoredOffset } from './zookeeperGroup';
 
+/* A group's committed offsets in ZooKeeper and Kafka, and the rules for which of them are in effect. */
+
 export const STORES: readonly OffsetsStorage[] = ['zookeeper', 'kafka'];
 
-export interface Position extends StoredOffset {
+/** A committed offset, with the store that holds it. */
+export interface CommittedOffsetInStore extends StoredOffset {
   readonly store: OffsetsStorage | 'both';
 }
 
 /** The committed offset that is in effect, followed by the other store's offset if ZooKeeper and Kafka disagree. */
-export type Positions = readonly [Position, ...Position[]];
+export type PartitionCommittedOffsets = readonly [CommittedOffsetInStore, ...CommittedOffsetInStore[]];
 
 /**
  * Returns the store that holds the group's authoritative offsets, or null if that is unknown.
@@ -40,17 +43,17 @@ export function warnOfIgnoredStorage({ storage, logger }: ClusterAccess, record:
 }
 
 /** Returns the committed offsets of a group, keyed by {@link keyOf}. */
-export function positionsOf(
+export function committedOffsetsOf(
   record: GroupRecord,
   storage: OffsetsStorage | null,
-): ReadonlyMap<string, Positions> {
+): ReadonlyMap<string, PartitionCommittedOffsets> {
   const store = storeOf(record, storage);
   // Once the group has switched to the coordinator, the offsets in Kafka take precedence. The copy in ZooKeeper is used
   // only for partitions whose offset Kafka has deleted, which is not known while Kafka cannot be read.
   if (hasMoved(phaseOf(record)) && !record.unread.includes('kafka'))
-    return new Map([...positionsIn(record, 'zookeeper'), ...positionsIn(record, 'kafka')]);
-  if (store !== 'both') return positionsIn(record, store);
-  return new Map(Array.from(positionsIn(record, null), ([key, [larger]]) => [key, [larger]]));
+    return new Map([...committedOffsetsIn(record, 'zookeeper'), ...committedOffsetsIn(record, 'kafka')]);
+  if (store !== 'both') return committedOffsetsIn(record, store);
+  return new Map(Array.from(committedOffsetsIn(record, null), ([key, [larger]]) => [key, [larger]]));
 }
 
 /**
@@ -58,43 +61,43 @@ export function positionsOf(
  *
  * @param storage - the store to read, or null for both
  */
-export function positionsIn(
+export function committedOffsetsIn(
   record: GroupRecord,
   storage: OffsetsStorage | null,
-): ReadonlyMap<string, Positions> {
+): ReadonlyMap<string, PartitionCommittedOffsets> {
   const all = (storage === null ? STORES : [storage]).flatMap(
-    (store) => record[store]?.offsets.map((at): Position => ({ ...at, store })) ?? [],
+    (store) => record[store]?.offsets.map((at): CommittedOffsetInStore => ({ ...at, store })) ?? [],
   );
-  const positions: Map<string, Positions> = groupBy(all, keyOf);
-  for (const [key, [inZookeeper, inKafka]] of positions) {
+  const committed: Map<string, PartitionCommittedOffsets> = groupBy(all, keyOf);
+  for (const [key, [inZookeeper, inKafka]] of committed) {
     if (inKafka === undefined) continue;
-    if (inZookeeper.offset === inKafka.offset) positions.set(key, [{ ...inKafka, store: 'both' }]);
+    if (inZookeeper.offset === inKafka.offset) committed.set(key, [{ ...inKafka, store: 'both' }]);
     // ZooKeeper and Kafka disagree, so start the list with the offset that members would use. In a coordinator group,
     // that is Kafka's offset. In other groups it is the larger offset, because members with `dual.commit.enabled`
     // resume there.
     else if (kindOf(record) === 'coordinator' || rankOf(inKafka) > rankOf(inZookeeper))
-      positions.set(key, [inKafka, inZookeeper]);
+      committed.set(key, [inKafka, inZookeeper]);
   }
-  return positions;
+  return committed;
 }
 
 /**
- * Returns the keys (see {@link offsetKey}) of the offsets that `positionsOf` leaves out, because the other store's offset
- * is the valid one.
+ * Returns the keys (see {@link offsetKey}) of the offsets that `committedOffsetsOf` leaves out, because the other
+ * store's offset is the valid one.
  */
 export function ignoredOffsetsOf(record: GroupRecord, storage: OffsetsStorage | null): string[] {
   if (record.zookeeper === null || record.kafka === null || storeOf(record, storage) === null) return [];
-  const positions = positionsOf(record, storage);
-  const isIgnored = (at: Position): boolean =>
-    ![at.store, 'both'].some((store) => positions.get(keyOf(at))?.[0].store === store);
-  return STORES.flatMap((store) => [...positionsIn(record, store).values()].flat())
+  const committed = committedOffsetsOf(record, storage);
+  const isIgnored = (at: CommittedOffsetInStore): boolean =>
+    ![at.store, 'both'].some((store) => committed.get(keyOf(at))?.[0].store === store);
+  return STORES.flatMap((store) => [...committedOffsetsIn(record, store).values()].flat())
     .filter(isIgnored)
     .map((at) => offsetKey(at, orNull(at.offset)));
 }
 
 /** Identifies the offset of a partition in a store. A commit of another offset changes the key. */
 export function offsetKey(
-  at: TopicPartition & { readonly store: Position['store'] | null },
+  at: TopicPartition & { readonly store: CommittedOffsetInStore['store'] | null },
   offset: number | null,
 ): string {
   return `${keyOf(at)} ${at.store} ${offset}`;
@@ -103,8 +106,8 @@ export function offsetKey(
 /**
  * Throws if ZooKeeper and Kafka hold different offsets for a partition. Used where guessing the store would be unsafe.
  */
-export function assertStoresAgree(positions: readonly Positions[]): void {
-  const differing = positions.filter(({ length }) => length > 1).map(([at]) => at);
+export function assertStoresAgree(committed: readonly PartitionCommittedOffsets[]): void {
+  const differing = committed.filter(({ length }) => length > 1).map(([at]) => at);
   if (differing.length === 0) return;
   throw wrongArguments([
     `ZooKeeper and Kafka hold different offsets for ${namesOf(differing.sort(byPartition))}; choose one with offsets.storage (--offsets-storage)`,
@@ -134,6 +137,6 @@ export function byPartition(a: TopicPartition, b: TopicPartition): number {
 }
 
 /** Orders the offsets of a partition. An unreadable or outdated one comes before all others. */
-export function rankOf({ offset, isOutdated }: Position): number {
+export function rankOf({ offset, isOutdated }: CommittedOffsetInStore): number {
   return ConnectorError.is(offset) || isOutdated ? -1 : offset;
 }
