@@ -57,8 +57,7 @@ export class World {
     return stdout;
   }
 
-  /** Returns the offset that the servers hold. */
-  storedOffset({ name }: Group, store: Store, log: Log): number | undefined {
+  #storedOffset({ name }: Group, store: Store, log: Log): number | undefined {
     if (store === 'kafka')
       return this.cluster.committedOffsets(name).get(log.topic)?.get(log.partition)?.offset;
     const path = `/consumers/${name}/offsets/${log.name}`;
@@ -68,7 +67,7 @@ export class World {
 
   #storedBy(group: Group): string {
     return STORES.flatMap((store) =>
-      this.topics.logs.map((log) => this.storedOffset(group, store, log)),
+      this.topics.logs.map((log) => this.#storedOffset(group, store, log)),
     ).join();
   }
 }

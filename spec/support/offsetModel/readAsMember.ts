@@ -38,8 +38,9 @@ export async function readAsMember(world: World, group: Group, reading: Reading)
   }
 
   const commits = logs.map((log) => {
-    const last = unreadIn(log)[Math.ceil(unreadIn(log).length * reading.share) - 1];
-    return { log, offset: last === undefined ? startOf(log) : last + 1 };
+    // Commit past the markers and aborted messages that follow. Otherwise the member would, whenever it has fetched them.
+    const next = unreadIn(log)[Math.ceil(unreadIn(log).length * reading.share)];
+    return { log, offset: next ?? Math.max(startOf(log), log.stableEnd) };
   });
   await commit(world, group, member, commits);
   await reading.meanwhile?.();
@@ -54,14 +55,8 @@ async function commit(
   await member.connector.commitOffsets(
     commits.map(({ log: { topic, partition }, offset }) => ({ topic, partition, nextOffset: offset })),
   );
-  // A member extends a commit over the markers and aborted messages that follow it.
-  const stored = commits.map(({ log, offset }) => {
-    const extended = world.storedOffset(group, group.store, log) ?? -1;
-    if (extended >= offset && log.messages(offset, extended).length === 0) return { log, offset: extended };
-    throw new Error(`The member has committed ${log.name}=${extended}, not ${offset}`);
-  });
-  for (const at of stored) group.commit(group.store, at);
-  world.history.push(`  and commits ${stored.map(({ log, offset }) => `${log.name}=${offset}`).join(' ')}`);
+  for (const at of commits) group.commit(group.store, at);
+  world.history.push(`  and commits ${commits.map(({ log, offset }) => `${log.name}=${offset}`).join(' ')}`);
 }
 
 function startMember(
