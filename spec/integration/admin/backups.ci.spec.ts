@@ -112,6 +112,22 @@ describe('a backup of a deleted topic', () => {
     },
   );
 
+  it('gets the same advice if the new topic has fewer partitions', async () => {
+    await using site = await Site.on('3.9');
+    site.recreate(2);
+    await site.run('reset-offsets -t t --to-latest --execute');
+    const backup = await site.backup();
+    site.recreate(1);
+    const advice = withKeywords(
+      'created again … select instead --topic u:0 … reset-offsets --topic t:0 --to-earliest',
+    );
+    expect(await site.restore(backup)).toMatchObject({ code: 2, stderr: advice });
+    expect(await site.restore(backup, 'g', ' --skip-unread')).toMatchObject({
+      code: 1,
+      stderr: containing('t/1 does not exist'),
+    });
+  });
+
   it('is accepted if its offset lands on the first message', async () => {
     await using site = await Site.on('3.9');
     const backup = await site.backup();
