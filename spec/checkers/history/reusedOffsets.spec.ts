@@ -79,6 +79,21 @@ const FAILED_CALL: Lines = {
   }),
   lastCommit: commit(351, 'A', 2, { outcome: 'refused' }),
 };
+/** After a truncation, A leaves its loop at the third message, fails to commit it, and gets it again. */
+const LISTED_IN_NEW_LOG: Lines = {
+  ...LEFT,
+  ...rewritten('election', 1, 190),
+  second: readNew(200, 'A', 1),
+  anew: leftAt(250, 2, 300),
+  cutOff: fault(340, 360, { kind: 'break', member: 'A', target: 'all', share: 1 }),
+  call: call(350, 355, { kind: 'commit', form: 'listed', positions: { [partition]: 3 } }, undefined, {
+    error: 'COMMIT_FAILED: why',
+  }),
+  refused: commit(351, 'A', 3, { outcome: 'refused' }),
+  third: read(400, 'A', 2),
+  lastCommit: commit(920, 'A', 3),
+  assignedB: assigned(1000, 'B', 3),
+};
 /** B starts after that message, but seeks back to it. */
 const B_SEEKS_BACK: Lines = { seekOfB: ofB(seek(1010, { offset: 1 })), again: read(1050, 'B', 1) };
 const A_SEEKS: Lines = { seek: seek(180, { offset: 1 }) };
@@ -108,6 +123,12 @@ it.each<[string, Rule, allowed: Case, nearMiss: Case]>([
     'commits are stored',
     [{ ...REMOVED_AT_ONCE, ...IGNORED_COMMIT }],
     [{ ...REMOVED_AT_ONCE, ...IGNORED_COMMIT, old: [] }],
+  ],
+  [
+    'the commit of an unprocessed message in a new log, if the application has listed it',
+    'only processed messages are committed',
+    [LISTED_IN_NEW_LOG, IN_KAFKA],
+    [{ ...LISTED_IN_NEW_LOG, call: [] }, IN_KAFKA],
   ],
   [
     "an old topic's offset that the new topic's owner has passed, if the topic check can time out",
