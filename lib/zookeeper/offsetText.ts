@@ -1,7 +1,10 @@
 import { ConnectorError } from '../common/errors';
 import { znodeError, type ZnodeData } from './znodeText';
 
-/** The value that means that no offset is stored. JVM consumers also treat a stored negative number as no offset. */
+/**
+ * The value that means that no offset is stored, in ZooKeeper as in Kafka. JVM consumers also treat a stored negative
+ * number as no offset.
+ */
 export const NO_OFFSET = -1;
 
 /** Encodes the content of an offset node: the next offset to read, in decimal digits. */
