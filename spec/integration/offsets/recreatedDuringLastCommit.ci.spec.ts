@@ -10,7 +10,9 @@ import { TestGroup, type Cluster } from '../../support/group/TestGroup';
 import { produceValues } from '../../support/produceValues';
 import { advertising } from '../../support/proxy/BrokerTaps';
 import { CommitGate } from '../../support/proxy/CommitGate';
+import { KafkaTap } from '../../support/proxy/KafkaTap';
 import { ZookeeperTap } from '../../support/proxy/ZookeeperTap';
+import { QUICK_HEARTBEATS } from '../support/coordinatorOptions';
 
 const OLD = numbered(10, 'old');
 const NEW = numbered(15, 'new');
@@ -117,6 +119,45 @@ describe.each(GROUPS)('%s reads a recreated topic from its first message', (_, k
       expect(values()).toEqual(NEW);
     },
   );
+});
+
+it('a member with the consumer protocol does not continue at its own late commit in a recreated topic', async () => {
+  // Kafka 4.0 accepts that commit, because it takes topics only by name.
+  const kafka = '4.0.0';
+  await using gate = await CommitGate.start('kafka');
+  await using tap = await KafkaTap.start(gate.proxy);
+  const brokerProperties = (broker: BrokerAddress): Promise<BrokerProperties> => {
+    gate.proxy.target = broker;
+    return Promise.resolve({ ...QUICK_HEARTBEATS, ...advertising(kafka, tap.proxy) });
+  };
+  await using cluster = await startCluster({ on: 'both', kraft: true, kafka, brokerProperties });
+  await using group = await TestGroup.on(cluster, {
+    membership: 'coordinator',
+    partitions: 1,
+    properties: { ...SETTINGS.consumer, 'auto.commit.enable': false, 'auto.offset.reset': 'smallest' },
+  });
+  group.defer(() => gate.open());
+  await produceValues(cluster, group.topic, OLD);
+  const member = await group.join();
+  await member.untilReceived(OLD.length);
+
+  // The member must notice the recreation before the coordinator revokes the partition, or it corrects the commit.
+  const heartbeat = tap.hold('ConsumerGroupHeartbeat');
+  await heartbeat.arrived;
+  gate.close();
+  const commit = member.connector.commitOffsets();
+  await group.until('the commit', () => gate.isHolding);
+  await cluster.deleteTopic(group.topic);
+  await cluster.createTopic(group.topic, { partitions: 1 });
+  await produceValues(cluster, group.topic, NEW);
+  await group.until('the loss of the partition', () => member.eventsOf('partitions:lost').length > 0);
+  gate.open();
+  await commit;
+  heartbeat.release();
+
+  const values = (): unknown[] => member.messages.map(({ value }) => value);
+  await group.until('the last message', () => values().includes(NEW.at(-1)));
+  expect(values()).toEqual([...OLD, ...NEW]);
 });
 
 it('a shutdown checks no topic for which the member has not just committed', async () => {
