@@ -478,7 +478,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'late commit after a seek',
-    searchFrom: 670,
+    searchFrom: 845,
     rule: 'commits are stored',
     edits: [{ file: MANUAL, find: ' || partition.reader.seekCount !== seekCount', replace: '' }],
   },
