@@ -16,7 +16,7 @@ export const LIMIT = { timeoutMs: 90_000 };
 
 /** One tap for each server, in the same order. */
 export let taps: ZookeeperTap[];
-/** The timeout of the session under test. */
+/** The states that the sessions of the current test have entered. */
 export let states: SessionState[];
 const sessions: ZookeeperSession[] = [];
 
@@ -93,6 +93,7 @@ export async function renewed(session: ZookeeperSession): Promise<void> {
   await waitFor(() => session.validUntilMs > atMs + session.timeoutMs, {
     ...LIMIT,
     description: 'a later renewal',
+    details: () => `The session is ${session.state}. ${session.error?.message ?? ''}`,
   });
 }
 

@@ -21,6 +21,9 @@ import {
   useEnsemble,
 } from '../support/ensembleSessions';
 
+/** The connector's default. No test here waits for an expiry, and a short session would not survive a stalled process. */
+const TIMEOUT_MS = 6000;
+
 describe.each(['0.8.2.2', '3.9.1'])('a session on three ZooKeeper servers of Kafka %s', (kafka) => {
   useEnsemble(kafka);
 
@@ -31,7 +34,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on three ZooKeeper servers of Kaf
     ])(
       'through another server recovers when $what, with the same id and nodes, and every request completes',
       async ({ isBusy }) => {
-        const session = await open(addresses());
+        const session = await open(addresses(), { sessionTimeoutMs: TIMEOUT_MS });
         const { id } = session;
         await session.create('/test/mine', Buffer.from('mine'), 'ephemeral');
         session.setHeartbeatPath('/test/mine');
@@ -63,7 +66,7 @@ describe.each(['0.8.2.2', '3.9.1'])('a session on three ZooKeeper servers of Kaf
     );
 
     it('through its current server survives', async () => {
-      const session = await open(addresses());
+      const session = await open(addresses(), { sessionTimeoutMs: TIMEOUT_MS });
       await session.create('/test/mine', Buffer.from('mine'), 'ephemeral');
       const node = await nodeOf(session);
       const work = busyWith(session);
@@ -90,7 +93,7 @@ async function steal({ id, password }: SessionKey, server: number): Promise<void
   // The types of node-zookeeper-client lack these two options.
   const session = { sessionId: id, sessionPassword: password };
   const thief = createClient(addressOf(cluster, server), {
-    sessionTimeout: 2000,
+    sessionTimeout: TIMEOUT_MS,
     retries: 0,
     ...session,
   });
