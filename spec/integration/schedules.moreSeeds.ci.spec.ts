@@ -1,21 +1,26 @@
 import { readFileSync } from 'node:fs';
 
-import { slicesOf } from '../../lib/common/groupBy';
 import { CI_SEEDS, TEST_SEEDS } from '../tools/schedules/command/ciSeeds';
-import { hasFailed, runSeeds } from '../tools/schedules/command/runSeeds';
+import { hasFailed, runSeeds, SEED_LIMIT_MS } from '../tools/schedules/command/runSeeds';
 
-/** This keeps each test far from its time limit on a slow machine. */
-const SEEDS_PER_TEST = 10;
 const SEEDS = CI_SEEDS.filter((seed) => !TEST_SEEDS.includes(seed)).sort((a, b) => a - b);
 
 describe('random schedules on embedded servers', () => {
-  const batches = slicesOf(SEEDS, SEEDS_PER_TEST).map((seeds) => [seeds]);
-
-  it.each(batches)('break no rule with the seeds %j', async (seeds) => {
-    const results = await runSeeds({ cluster: 'embedded', seeds, parallel: 1 });
-    expect(results.filter(hasFailed)).toEqual([]);
-    expect(results).toHaveLength(seeds.length);
-  });
+  // Each seed has its own time limit, and the first that hangs ends the test. A shared limit would measure the machine.
+  it(
+    'break no rule',
+    async () => {
+      const results = await runSeeds({
+        cluster: 'embedded',
+        seeds: SEEDS,
+        parallel: 1,
+        onResult: ({ error }) => (error === null ? 'continue' : 'stop'),
+      });
+      expect(results.filter(hasFailed)).toEqual([]);
+      expect(results).toHaveLength(SEEDS.length);
+    },
+    SEEDS.length * SEED_LIMIT_MS,
+  );
 
   it('have the same history whether a seed runs alone or after another', async () => {
     const lastTrace = async (seeds: number[]): Promise<string[]> => {

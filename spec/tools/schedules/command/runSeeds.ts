@@ -12,7 +12,7 @@ import { bundle, ROOT } from './bundle';
 
 const FOLDER = path.join(ROOT, 'build', 'schedules');
 /** The timeout for one seed. Only a seed that hangs should reach it. */
-const SEED_LIMIT_MS = 540_000;
+export const SEED_LIMIT_MS = 540_000;
 
 export interface Run {
   readonly cluster: ClusterKind;
