@@ -43,6 +43,8 @@ function memberOf(
       'client.id': id,
       'partition.assignment.strategy': strategy,
       'rebalance.backoff.ms': backoffMs,
+      // A session that expires on a busy machine leaves a partition without an owner, and the others then rebalance.
+      'zookeeper.session.timeout.ms': 60_000,
     },
   });
 }
