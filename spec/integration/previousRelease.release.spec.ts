@@ -1,12 +1,18 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+
 import { GroupAdmin } from '../../lib/admin';
+import { runCommand } from '../support/clients/runCommand';
 import { KAFKA_4 } from '../support/cluster/clusterKinds';
 import { startCluster } from '../support/cluster/startCluster';
 import { cluster, useCluster } from '../support/cluster/useCluster';
+import { AdminGroup } from '../support/group/AdminGroup';
 import { addressOf, membershipOf, SETTINGS, type Kind } from '../support/group/everyKind';
 import { ownedBy, type Member } from '../support/group/Member';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup, type Cluster } from '../support/group/TestGroup';
-import { memberScriptOf } from '../support/members/memberScriptOf';
-import { RELEASES } from '../support/previousRelease';
+import { memberScriptOf, sourcesOf } from '../support/members/memberScriptOf';
+import { PREVIOUS_RELEASE, RELEASES } from '../support/previousRelease';
 import { LONG_TIMEOUT } from '../support/zkconsumer';
 import { QUICK_HEARTBEATS } from './support/coordinatorOptions';
 import { ZOOKEEPER_PROPERTIES } from './support/migration';
@@ -71,4 +77,42 @@ describe.each(KAFKA_4)('on Kafka %s,', (kafka) => {
       expect(await group.end()).toEqual(FLAWLESS);
     },
   );
+});
+
+describe('on Kafka 3.9.1, an offsets file', () => {
+  useCluster({ kafka: '3.9.1' });
+
+  async function zkconsumerOf(release: string, group: AdminGroup, ...args: string[]): Promise<string> {
+    const root = release === 'previous' ? await sourcesOf(PREVIOUS_RELEASE) : path.join(__dirname, '../..');
+    const { timeoutMs } = LONG_TIMEOUT;
+    const { address, name, store } = group;
+    const options = `${address} --group ${name} --offsets-storage ${store} --timeout ${timeoutMs}`.split(' ');
+    const program = ['--import', 'tsx', path.join(root, 'lib/cli/main.ts')];
+    return (await runCommand(process.execPath, [...program, ...args, ...options], { timeoutMs })).stdout;
+  }
+
+  describe.each([
+    ['previous', 'current'],
+    ['current', 'previous'],
+  ])('of the %s release is imported by the %s one', (exporter, importer) => {
+    it.each([
+      ['zookeeper', 'CSV'],
+      ['zookeeper', 'JSON'],
+      ['coordinator', 'CSV'],
+      ['coordinator', 'JSON'],
+    ] as const)('into a %s group, as %s', async (membership, format) => {
+      await using group = await AdminGroup.on(cluster, { membership });
+      const folder = await mkdtemp(path.join(tmpdir(), 'offsets-'));
+      group.defer(() => rm(folder, { recursive: true }));
+      const file = path.join(folder, 'offsets');
+      await group.commit([2, 5, 7]);
+      const options = format === 'JSON' ? ['--json'] : [];
+      await writeFile(file, await zkconsumerOf(exporter, group, 'export-offsets', ...options));
+      await group.commit([10, 10, 10]);
+
+      await zkconsumerOf(importer, group, 'import-offsets', '--from-file', file, '--execute');
+
+      expect(await group.offsets()).toEqual([2, 5, 7]);
+    });
+  });
 });
