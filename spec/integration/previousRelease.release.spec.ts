@@ -1,6 +1,5 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { Readable } from 'node:stream';
 
 import { GroupAdmin } from '../../lib/admin';
 import { runCommand } from '../support/clients/runCommand';
@@ -13,7 +12,7 @@ import { ownedBy, type Member } from '../support/group/Member';
 import { FLAWLESS, NO_AUTO_COMMIT, TestGroup, type Cluster } from '../support/group/TestGroup';
 import { memberScriptOf, sourcesOf } from '../support/members/memberScriptOf';
 import { PREVIOUS_RELEASE, RELEASES } from '../support/previousRelease';
-import { LONG_TIMEOUT } from '../support/zkconsumer';
+import { LONG_TIMEOUT, zkconsumer } from '../support/zkconsumer';
 import { QUICK_HEARTBEATS } from './support/coordinatorOptions';
 import { ZOOKEEPER_PROPERTIES } from './support/migration';
 
@@ -82,13 +81,23 @@ describe.each(KAFKA_4)('on Kafka %s,', (kafka) => {
 describe('on Kafka 3.9.1, an offsets file', () => {
   useCluster({ kafka: '3.9.1' });
 
-  async function zkconsumerOf(release: string, group: AdminGroup, ...args: string[]): Promise<string> {
-    const root = release === 'previous' ? await sourcesOf(PREVIOUS_RELEASE) : path.join(__dirname, '../..');
+  async function zkconsumerOf(
+    release: string,
+    group: AdminGroup,
+    command: string,
+    input = '',
+  ): Promise<string> {
     const { timeoutMs } = LONG_TIMEOUT;
     const { address, name, store } = group;
-    const options = `${address} --group ${name} --offsets-storage ${store} --timeout ${timeoutMs}`.split(' ');
-    const program = ['--import', 'tsx', path.join(root, 'lib/cli/main.ts')];
-    return (await runCommand(process.execPath, [...program, ...args, ...options], { timeoutMs })).stdout;
+    const line = `${command} ${address} --group ${name} --offsets-storage ${store} --timeout ${timeoutMs}`;
+    if (release === 'current') {
+      const { code, stdout, stderr } = await zkconsumer(line, { stdin: Readable.from([Buffer.from(input)]) });
+      if (code !== 0) throw new Error(`"${line}" ended with ${code}:\n${stderr}`);
+      return stdout;
+    }
+    const main = path.join(await sourcesOf(PREVIOUS_RELEASE), 'lib/cli/main.ts');
+    const args = ['--import', 'tsx', main, ...line.split(' ')];
+    return (await runCommand(process.execPath, args, { input: [input.trimEnd()], timeoutMs })).stdout;
   }
 
   describe.each([
@@ -102,15 +111,11 @@ describe('on Kafka 3.9.1, an offsets file', () => {
       ['coordinator', 'JSON'],
     ] as const)('into a %s group, as %s', async (membership, format) => {
       await using group = await AdminGroup.on(cluster, { membership });
-      const folder = await mkdtemp(path.join(tmpdir(), 'offsets-'));
-      group.defer(() => rm(folder, { recursive: true }));
-      const file = path.join(folder, 'offsets');
       await group.commit([2, 5, 7]);
-      const options = format === 'JSON' ? ['--json'] : [];
-      await writeFile(file, await zkconsumerOf(exporter, group, 'export-offsets', ...options));
+      const file = await zkconsumerOf(exporter, group, `export-offsets${format === 'JSON' ? ' --json' : ''}`);
       await group.commit([10, 10, 10]);
 
-      await zkconsumerOf(importer, group, 'import-offsets', '--from-file', file, '--execute');
+      await zkconsumerOf(importer, group, 'import-offsets --from-file - --execute', file);
 
       expect(await group.offsets()).toEqual([2, 5, 7]);
     });
